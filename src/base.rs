@@ -12,4 +12,5 @@ pub mod numeric_name;
 pub mod parallel;
 pub mod platform;
 pub mod sanitize;
+pub mod shell_rows;
 pub mod units;

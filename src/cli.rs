@@ -27,7 +27,10 @@ use self::{
         man, members, plan, practice, replay, report, reset, restore, shell, status, up,
     },
 };
-pub use self::{error::exit_code_for, parse::parse};
+pub use self::{
+    error::{exit_code_for, message_for},
+    parse::parse,
+};
 use crate::{
     app::{Exit, cluster_file, course::ChosenCourse},
     logic::{script::quote, steps::Request},

@@ -21,7 +21,7 @@ fn main() -> ExitCode {
         Ok(exit) => exit.into(),
         Err(error) => {
             // If standard error is closed, the exit code still reports the failure.
-            let _ = writeln!(io::stderr(), "quorate: {error:#}");
+            let _ = writeln!(io::stderr(), "{}", cli::message_for(&error));
             cli::exit_code_for(&error).into()
         }
     }

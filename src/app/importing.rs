@@ -19,6 +19,7 @@ use crate::{
         Finding,
         words::{count, number},
     },
+    logic::findings::Diagnosis,
     runtime::{
         engine::{connector::ssh::SshConnector, status::StatusReader},
         history::known,
@@ -66,6 +67,11 @@ pub(crate) struct PendingImport {
 }
 
 impl PendingImport {
+    /// The fault that the owner has to repair before a takeover.
+    pub(crate) fn repair(&self) -> Option<&Diagnosis> {
+        self.found.repair.as_ref()
+    }
+
     pub(crate) fn discover(
         ssh: &SshConnector,
         entry: &Entry,

@@ -4,6 +4,7 @@ use color_eyre::eyre::Report;
 
 use super::{
     hint::{self, Hint},
+    output::for_stderr,
     parse::typed_words,
 };
 use crate::{
@@ -13,7 +14,7 @@ use crate::{
         cluster_list,
     },
     logic::findings::Diagnosis,
-    runtime::practice,
+    runtime::{import::ImportError, practice},
     ui::plain::lines::{Paint, format_finding},
 };
 
@@ -35,6 +36,15 @@ pub fn exit_code_for(error: &Report) -> Exit {
             .or(is_usage.then_some(Exit::Usage))
     };
     error.chain().find_map(exit).unwrap_or(Exit::Incomplete)
+}
+
+/// The error as it is printed.
+pub fn message_for(error: &Report) -> String {
+    let repair = error.chain().find_map(|error| match error.downcast_ref() {
+        Some(app::Error::Import(ImportError::NeedsRepair(repair))) => Some(&**repair),
+        _ => None,
+    });
+    for_stderr(&format!("quorate: {error:#}"), repair)
 }
 
 /// A mistake in the command line (exit code 2).
@@ -75,5 +85,8 @@ pub(super) fn with_hint(report: Report) -> Report {
 
 /// The findings in full, without color.
 pub(super) fn finding_lines(findings: &[Diagnosis]) -> Vec<String> {
-    findings.iter().flat_map(|found| format_finding(&found.finding(), Paint(false))).collect()
+    let format = |found: &Diagnosis| {
+        for_stderr(&format_finding(&found.finding(), Paint(false)).join("\n"), [found])
+    };
+    findings.iter().map(format).collect()
 }

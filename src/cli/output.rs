@@ -5,11 +5,28 @@ use std::io::{self, IsTerminal, Write};
 use indicatif::{ProgressBar, ProgressStyle};
 
 use super::{args::GlobalArgs, stream};
-use crate::{event::RunState, runtime::backup::Progress, ui::screen::widgets::member_table};
+use crate::{
+    event::RunState,
+    logic::findings::Diagnosis,
+    runtime::backup::Progress,
+    ui::{plain::wrap::for_terminal, screen::widgets::member_table},
+};
 
 /// The columns of standard output. A pipe or a file has no limit.
 pub(crate) fn terminal_width() -> usize {
-    if !io::stdout().is_terminal() {
+    width_of(&io::stdout())
+}
+
+/// Lays out a message for standard error; see [`for_terminal`].
+pub(crate) fn for_stderr<'a>(
+    text: &str,
+    findings: impl IntoIterator<Item = &'a Diagnosis>,
+) -> String {
+    for_terminal(text, findings, width_of(&io::stderr()))
+}
+
+fn width_of(stream: &impl IsTerminal) -> usize {
+    if !stream.is_terminal() {
         return usize::MAX;
     }
     match crossterm::terminal::size() {
@@ -26,7 +43,7 @@ pub(crate) fn terminal_table(state: &RunState) -> String {
 
 pub(crate) fn print_note(global: &GlobalArgs, text: &str) -> io::Result<()> {
     if !global.quiet {
-        writeln!(stream::stderr(), "{text}")?;
+        writeln!(stream::stderr(), "{}", for_stderr(text, None))?;
     }
     Ok(())
 }

@@ -20,6 +20,7 @@
 //! - Each `quorate` command in a remedy has `{cluster_name}`: see [`Diagnosis::for_cluster`].
 //! - `plural` is the headline for several nodes or applications, which [`merge()`] puts into one
 //!   finding. It belongs to the `says` beside it.
+//! - `steps` has the remedy's commands once more, as a [`ManualStep`] each.
 //! - `short` is the headline for a row that already names the node.
 //!
 //! Code names an entry by its [`Key`] or [`FindingId`], which the compiler checks.
@@ -30,6 +31,7 @@ mod fix;
 pub mod journal;
 mod keep;
 mod key;
+mod manual_step;
 mod match_order;
 mod merge;
 mod pattern;
@@ -45,6 +47,7 @@ pub use self::{
     journal::{journal, scan_terminal},
     keep::{Keep, KeptSettings, KeptVersion},
     key::{FindingId, Has, Key, Placeholder, Values, Variant, placeholder},
+    manual_step::ManualStep,
     merge::merge,
 };
 pub use crate::finding_values as values;

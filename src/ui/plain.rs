@@ -93,8 +93,13 @@ impl<W: Write> Reporter<W> {
             return self.out.flush();
         }
 
-        for line in self.format(event, begins_change) {
-            writeln!(self.out, "{}", wrap::wrap(&line, self.width))?;
+        let lines = self.format(event, begins_change);
+        let found = match &event.event {
+            RunEvent::Found { finding } => Some(self.state.diagnosis(finding)),
+            _ => None,
+        };
+        if !lines.is_empty() {
+            writeln!(self.out, "{}", wrap::for_terminal(&lines.join("\n"), &found, self.width))?;
         }
         self.out.flush()
     }

@@ -3,6 +3,7 @@
 
 mod building;
 mod by_hand;
+pub mod colors;
 mod dedup_backend;
 mod effects;
 pub mod guard;

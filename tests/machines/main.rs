@@ -238,6 +238,7 @@ mod simulation {
 
 #[path = "../shared"]
 mod shared {
+    pub(crate) mod command_rows;
     pub(crate) mod commands;
     pub(crate) mod hostile;
     #[expect(clippy::unwrap_used, reason = "as above")]

@@ -314,9 +314,6 @@ fn a_wrong_answer_gets_one_sentence_and_writes_nothing() {
         (EditKind::AddMember, "", "Type the machine's name or address."),
         (EditKind::AddMember, "192.0.2.32", "192.0.2.32 is already used"),
         (EditKind::AddMember, "192.0.2.37\ta\"b", "contains '\"'"),
-        (EditKind::RemoveMember, "", "Type the name of the member to remove."),
-        (EditKind::RemoveMember, "icc-etcd-9", "The cluster has no member icc-etcd-9."),
-        (EditKind::RemoveMember, "icc", "Several names begin with icc."),
         (EditKind::Upgrade, "3.6\n", "is not an etcd release"),
         (EditKind::Setting, "\n1", "Type the setting's name."),
         (EditKind::Setting, "max-wals\n", "the file does not set max-wals"),
@@ -575,14 +572,17 @@ fn the_plan_to_add_a_member_does_not_warn_that_it_is_missing() {
 }
 
 #[test]
-fn a_unique_beginning_names_the_member_to_remove() {
+fn the_arrows_or_a_name_select_the_member_to_remove() {
+    assert!(enter(&mut answered(EditKind::RemoveMember, "icc-etcd-9")).is_empty());
+    let mut model = answered(EditKind::RemoveMember, "");
+    key(&mut model, KeyCode::Down);
+    assert!(!written(&enter(&mut model)).1.contains("\"icc-etcd-2\""));
+
     for (typed, name) in [("ced\t", "cedar"), ("ced", "cedar"), ("ce", "ce")] {
         let mut model = answered(EditKind::RemoveMember, "");
-        read_file(&mut model, &SAMPLE.replace("icc-etcd-4", "ce").replace("icc-etcd-5", "cedar"));
-        assert_shows(&model, "cedar.");
+        read_file(&mut model, &SAMPLE.replace("icc-etcd-4", "cedar").replace("icc-etcd-5", "ce"));
         type_text(&mut model, typed);
         assert!(!written(&enter(&mut model)).1.contains(&format!("\"{name}\"")));
-        assert_shows(&model, &format!("Member {name}"));
         update(&mut model, Msg::Done(JobResult::Edit(Ok(EditReport::Done))));
         assert_eq!(model.request.consents.remove, [name]);
     }

@@ -10,7 +10,9 @@ mod calm;
 mod certificates;
 mod changes;
 mod clients;
+mod commands;
 mod connect;
+mod contrast;
 mod damage;
 mod dashboard;
 mod demo;
@@ -49,6 +51,7 @@ mod wizard;
 #[path = "../shared"]
 mod shared {
     pub(crate) mod calm_frames;
+    pub(crate) mod command_rows;
     pub(crate) mod demo_frames;
     pub(crate) mod snapshots;
     pub(crate) mod sweep;

@@ -173,7 +173,7 @@ fn a_drag_says_how_to_copy_and_a_click_returns_to_the_shell() {
     let (column, row) = find(&mut model, "icc-etcd-2");
     send(&mut model, Kind::Down(Left), (column, row));
     send(&mut model, Kind::Up(Left), (column + 9, row));
-    find(&mut model, "press F5");
+    find(&mut model, "press Ctrl-O");
     key(&mut model, KeyCode::F(5));
     click(&mut model, "icc-etcd-2");
     assert_eq!(model.node, 0);

@@ -399,3 +399,13 @@ fn a_draft_keeps_found_names_and_a_half_typed_line() {
     assert_eq!(lines(&resumed), "db1.example.org, admin@192.0.2.12:2222, 192.0.2.13, 192.0.2.14");
     assert!(members(&resumed).starts_with("db1 192.0.2.11, db2 192.0.2.12, "));
 }
+
+#[test]
+fn tab_lists_addresses_and_backspace_returns_to_the_line_above() {
+    assert_eq!(
+        lines(&typed("192.0.2.1\t192.0.2.2\t192.0.2.3\n")),
+        "192.0.2.1, 192.0.2.2, 192.0.2.3"
+    );
+    assert_eq!(lines(&typed("192.0.2.1\n⌫⌫7\n")), "192.0.2.7");
+    assert_eq!(lines(&typed("192.0.2.1\nx⌫⌫⌫")), "192.0.2.1");
+}

@@ -2,7 +2,7 @@
 
 use std::thread;
 
-use crossterm::event::KeyCode;
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use quorate::{
     event::RunEvent,
     logic::spec::Spec,
@@ -43,7 +43,8 @@ fn next(page: PageId) -> Option<PageId> {
         PageId::Run => Some(PageId::Guided),
         PageId::Guided => Some(PageId::ByHand),
         PageId::ByHand => Some(PageId::Cluster),
-        PageId::Cluster => Some(PageId::Drill),
+        PageId::Cluster => Some(PageId::Commands),
+        PageId::Commands => Some(PageId::Drill),
         PageId::Drill => Some(PageId::Exercises),
         PageId::Exercises => Some(PageId::Changes),
         PageId::Changes => Some(PageId::Backups),
@@ -123,6 +124,7 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
             model_at(HEALTHY, end),
             model_at(AGREES, end),
         ],
+        PageId::Commands => vec![super::commands::page()],
         PageId::Exercises => vec![exercises::page()],
         PageId::Changes => vec![edits::menu(), changes()],
         PageId::Connect => vec![connect::page(), connect::naming(), clients::connect_page("")],
@@ -236,6 +238,34 @@ fn at_all_sizes(page: PageId, stride: u16) {
     key(&mut fullest, KeyCode::Char('q'));
     for (width, height) in [(0, 0), (1, 1), (20, 5), (60, 16), (80, 24)] {
         fit(&mut fullest, width, height);
+    }
+}
+
+#[test]
+fn below_the_smallest_size_only_quitting_works() {
+    use KeyCode::{Char, Down, Enter, Esc, F, Right, Tab};
+
+    for mut model in all_pages().flat_map(page_states) {
+        update(&mut model, Msg::Resized(150, 14));
+        let notice = draw(&model, 150, 14).backend().to_string();
+        assert!(notice.contains("Make the window taller"), "{notice}");
+
+        let before = super::ui_text(&model);
+        let keys = [Enter, Down, Right, Tab, Char('y'), Char(' '), F(2), Esc];
+        let keys = keys.map(|code| Msg::Key(code.into()));
+        for input in keys.into_iter().chain([Msg::Paste("yes\n".to_owned())]) {
+            let effects = update(&mut model, input);
+            assert!(effects.iter().all(|effect| matches!(effect, Effect::Redraw)), "{before}");
+            assert_eq!(super::ui_text(&model), before);
+        }
+
+        let quit = if notice.contains("press q") {
+            Char('q').into()
+        } else {
+            KeyEvent::new(Char('c'), KeyModifiers::CONTROL)
+        };
+        let effects = update(&mut model, Msg::Key(quit));
+        assert!(effects.iter().any(|effect| matches!(effect, Effect::Exit(_))), "{before}");
     }
 }
 

@@ -72,6 +72,7 @@ impl Session {
         command.args(arguments);
         command.env("LANG", "C.UTF-8");
         command.env("TERM", "xterm-256color");
+        command.env_remove("COLORTERM");
         for name in ["LANGUAGE", "LC_ALL", "LC_CTYPE", "LC_MESSAGES"] {
             command.env_remove(name);
         }

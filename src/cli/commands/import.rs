@@ -16,10 +16,15 @@ use crate::{
         importing::{self, PendingImport},
     },
     base::input_file::{self, FileKind},
-    cli::{args::GlobalArgs, error::usage_error, output::print_note, stream},
+    cli::{
+        args::GlobalArgs,
+        error::usage_error,
+        output::{print_note, terminal_width},
+        stream,
+    },
     logic::script::quote,
     runtime::{import::Entry, ssh::Cancel},
-    ui::plain::{ask, lines::Paint},
+    ui::plain::{ask, lines::Paint, wrap::for_terminal},
 };
 
 #[derive(Debug, Args)]
@@ -108,7 +113,7 @@ pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
     } else {
         let verb = if has_file { "Kept" } else { "Saved" };
         writeln!(out, "{} {verb} {file}. No machine was changed.", paint.green("✓"))?;
-        writeln!(out, "{}", saved.verdict)?;
+        writeln!(out, "{}", for_terminal(&saved.verdict, import.repair(), terminal_width()))?;
     }
     Ok(if saved.status_works { Exit::Success } else { Exit::NeedsAttention })
 }

@@ -180,6 +180,20 @@ pub fn only_destinations(instructions: &str) -> String {
     instructions.split_inclusive('\n').take_while(|line| *line != "\n").collect()
 }
 
+/// The programs with which the commands in the templates begin. Other indented lines are file names.
+const PROGRAMS: [&str; 3] = [".", "kubeadm", "quorate"];
+
+/// Splits instructions into the text before their commands, those as one line, and the rest.
+pub fn split_at_commands(instructions: &str) -> Option<(&str, String, &str)> {
+    let start =
+        PROGRAMS.iter().find_map(|program| instructions.find(&format!(":\n  {program} ")))?;
+    let (before, rest) = instructions.split_at(start + 1);
+    let (block, after) = rest.split_once("\n\n").unwrap_or((rest, ""));
+    let commands: Vec<_> =
+        block.trim().lines().map(|line| line.trim().trim_end_matches(" &&")).collect();
+    Some((before, commands.join(" && "), after))
+}
+
 /// Quotes all but plain paths and URLs: YAML would read a name such as `no` or `1e3` as another
 /// type.
 fn yaml_string(text: &str) -> String {

@@ -8,7 +8,7 @@ use std::{
 use serde::Deserialize;
 
 use super::{
-    AGAIN_VALUE, CONSENTING_VALUE, Fix,
+    AGAIN_VALUE, CONSENTING_VALUE, Fix, ManualStep,
     diagnosis::{CLUSTER_VALUE, UNKNOWN_CLUSTER},
     fix::FixKind,
     match_order::MATCH_ORDER,
@@ -42,6 +42,9 @@ pub struct Explanation {
     /// Empty in an entry that has `remedy_of`, until [`explain`] fills it in.
     #[serde(default)]
     pub remedy: String,
+    /// The same remedy for the screen and a terminal, if the user has to run commands on a node.
+    #[serde(default)]
+    steps: Vec<ManualStep>,
     /// The key of the entry or variant whose remedy applies.
     remedy_of: Option<String>,
     /// The headline as a lower-case clause, for a row that already names the node.
@@ -64,6 +67,8 @@ struct Overrides {
     plural: Option<String>,
     cause: Option<String>,
     remedy: Option<String>,
+    #[serde(default)]
+    steps: Vec<ManualStep>,
     remedy_of: Option<String>,
     short: Option<String>,
     fixes: Option<Vec<FixKind>>,
@@ -114,6 +119,7 @@ pub(super) struct Templates {
     pub(super) plural: Option<&'static str>,
     pub(super) cause: &'static str,
     pub(super) remedy: &'static str,
+    pub(super) steps: &'static [ManualStep],
     /// The ID and the variant that define the remedy.
     pub(super) remedy_owner: (&'static str, Option<&'static str>),
     pub(super) short: Option<&'static str>,
@@ -125,8 +131,9 @@ impl Templates {
     /// Takes the remedy and the fixes of `lender`, if one is named.
     fn borrowing(self, lender: Option<&str>) -> Option<Self> {
         let Some(lender) = lender else { return Some(self) };
-        let Self { remedy, remedy_owner, fixes, conditional_fixes, .. } = lookup(lender, true)?;
-        Some(Self { remedy, remedy_owner, fixes, conditional_fixes, ..self })
+        let Self { remedy, steps, remedy_owner, fixes, conditional_fixes, .. } =
+            lookup(lender, true)?;
+        Some(Self { remedy, steps, remedy_owner, fixes, conditional_fixes, ..self })
     }
 
     /// Applies the entry's `report`, or the variant with this name.
@@ -136,6 +143,10 @@ impl Templates {
             templates.remedy = remedy;
             templates.remedy_owner = (self.entry.id.as_str(), name);
             templates.conditional_fixes = &layer.conditional_fixes;
+        }
+
+        if layer.remedy.is_some() || !layer.steps.is_empty() {
+            templates.steps = &layer.steps;
         }
 
         if let Some(says) = &layer.says {
@@ -236,6 +247,7 @@ pub(super) fn lookup(key: &str, is_report: bool) -> Option<Templates> {
         plural: entry.plural.as_deref(),
         cause,
         remedy,
+        steps: &entry.steps,
         remedy_owner: (id.as_str(), None),
         short: short.as_deref(),
         fixes,
@@ -278,6 +290,19 @@ pub(crate) mod tests {
 
     /// If set, every letter of every sentence is replaced. The placeholders stay.
     pub(crate) const REWORD_VARIABLE: &str = "QUORATE_TEST_REWORD";
+
+    /// The tests on machines follow the remedies, so the steps must have the same commands.
+    #[test]
+    fn steps_have_the_commands_of_their_remedy_and_stop_at_a_failure() {
+        let parts_of_command = ["{compact}", "{defragment}", "{disarm}"];
+        for key in every_key() {
+            let Templates { remedy, steps, .. } = lookup(&key, true).unwrap();
+            for command in steps.iter().flat_map(|step| step.commands.split(" && ")) {
+                assert!(remedy.contains(command) || parts_of_command.contains(&command), "{key}");
+                assert!(!command.contains(';'), "{key}");
+            }
+        }
+    }
 
     pub(super) fn reword_if_requested(mut entry: Explanation) -> Explanation {
         if std::env::var_os(REWORD_VARIABLE).is_none() {

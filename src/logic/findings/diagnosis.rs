@@ -51,6 +51,12 @@ pub struct Diagnosis {
     /// The fixes that the remedy names. [`Self::fixes`] has those that are known to help.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub named_fixes: Vec<Fix>,
+    /// A fault whose remedy is a part of this one's.
+    #[serde(skip)]
+    pub repair: Option<Box<Self>>,
+    /// Values that only the remedy's steps have.
+    #[serde(skip)]
+    pub step_values: Vec<(String, String)>,
     #[serde(skip)]
     pub wording: Wording,
 }
@@ -100,6 +106,8 @@ impl Diagnosis {
             effect: None,
             remedy_key: None,
             named_fixes,
+            repair: None,
+            step_values: Vec::new(),
             wording,
         }
     }
@@ -306,11 +314,11 @@ impl Diagnosis {
     }
 
     /// The entry whose remedy replaces this one's.
-    fn borrowed(&self) -> Option<Templates> {
+    pub(super) fn borrowed(&self) -> Option<Templates> {
         catalog::lookup(self.remedy_key.as_ref()?, true)
     }
 
-    fn placeholders(&self) -> Captures {
+    pub(super) fn placeholders(&self) -> Captures {
         let cluster = self.value(placeholder::cluster_name).unwrap_or(UNKNOWN_CLUSTER);
         let mut values = self.values.clone();
         values.push((CLUSTER_VALUE.to_owned(), cluster.to_owned()));

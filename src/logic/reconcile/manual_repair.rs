@@ -92,9 +92,10 @@ impl<'a> UnmanagedNodes<'a> {
     /// What takes the place of `quorate defrag`.
     pub fn defragmentation(&self, compacts: bool) -> Option<Diagnosis> {
         let (node, etcd) = self.serving()?;
-        let command = commands::free_space(node.service, etcd, compacts)?;
-        let values = values!(subject = node.name, command = command);
-        Some(found(Key::REPAIR_FIRST_DEFRAGMENT, None, values)).filter(can_be_copied)
+        let commands = commands::FreeSpace::new(node.service, etcd, compacts)?;
+        let values = values!(subject = node.name, command = commands.one_line());
+        let advice = found(Key::REPAIR_FIRST_DEFRAGMENT, None, values);
+        Some(Diagnosis { step_values: commands.step_values(), ..advice }).filter(can_be_copied)
     }
 
     fn nodes(&self) -> impl Iterator<Item = Node<'a>> {
@@ -218,8 +219,10 @@ impl<'a> UnmanagedNodes<'a> {
         if etcd.is_corrupt || !self.nodes().any(Node::is_full) {
             return None;
         }
-        let command = commands::free_space(node.service, etcd, true)?;
-        Some(found(Key::REPAIR_FIRST_FULL, None, values!(subject = node.name, command = command)))
+        let commands = commands::FreeSpace::new(node.service, etcd, true)?;
+        let values = values!(subject = node.name, command = commands.one_line());
+        let advice = found(Key::REPAIR_FIRST_FULL, None, values);
+        Some(Diagnosis { step_values: commands.step_values(), ..advice })
     }
 
     /// A node whose data belongs to a member that has left the cluster.

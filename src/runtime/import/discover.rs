@@ -151,7 +151,7 @@ pub fn discover(
             let expiry = expiry.filter(|_| found.obstacle.is_none());
             Ok(Discovery { repair: repair.or(expiry), ..found })
         }
-        (Err(_), Some(repair)) => Err(ImportError::NeedsRepair(repair.finding().into())),
+        (Err(_), Some(repair)) => Err(ImportError::NeedsRepair(repair.into())),
         (Err(error), None) => Err(error),
     }
 }
@@ -173,7 +173,7 @@ fn survey_entry(host: &mut dyn Host, entry: &Entry) -> Result<NodeSurvey, Import
         let service = survey.facts.queries.service.found();
         return Err(
             match service.and_then(|unit| manual_repair::first_machine(&entry.host, unit)) {
-                Some(repair) => ImportError::NeedsRepair(repair.finding().into()),
+                Some(repair) => ImportError::NeedsRepair(repair.into()),
                 None => ImportError::NotRunning(entry.host.clone()),
             },
         );

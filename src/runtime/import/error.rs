@@ -3,7 +3,10 @@
 use std::{io, path::PathBuf};
 
 use crate::{
-    cluster::MemberName, event::Finding, logic::machine_list::ParseError, pki::WriteError,
+    cluster::MemberName,
+    event::Finding,
+    logic::{findings::Diagnosis, machine_list::ParseError},
+    pki::WriteError,
     runtime::fetch::FetchError,
 };
 
@@ -16,8 +19,8 @@ pub enum ImportError {
     Host { host: String, reason: String },
     #[error("no etcd is running on {0}; name a machine whose member is up")]
     NotRunning(String),
-    #[error("it needs a repair first. {} {}\n{} Then repeat the import.", .0.says, .0.cause, .0.remedy)]
-    NeedsRepair(Box<Finding>),
+    #[error("{}", describe_repair(&.0.finding()))]
+    NeedsRepair(Box<Diagnosis>),
     #[error("{0} has no etcdctl to ask its etcd with; install etcdctl there")]
     NoEtcdctl(String),
     #[error(
@@ -40,4 +43,8 @@ pub enum ImportError {
     Certificates(#[from] WriteError),
     #[error("{}: {error}", path.display())]
     Io { path: PathBuf, error: io::Error },
+}
+
+fn describe_repair(Finding { says, cause, remedy, .. }: &Finding) -> String {
+    format!("it needs a repair first. {says} {cause}\n{remedy} Then repeat the import.")
 }

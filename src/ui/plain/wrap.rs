@@ -2,10 +2,36 @@
 
 use textwrap::core::display_width;
 
+use crate::{logic::findings::Diagnosis, ui::screen::widgets::commands};
+
 /// Longer lines are hard to read, however wide the window is.
 const MAX_COLUMNS: usize = 120;
 /// Where the text of a finding's row begins, after a label such as `cause`.
 const ROW_INDENT: usize = 14;
+
+/// After a colon, one of these tells a clause from a command.
+const PROSE_WORDS: [&str; 9] =
+    [" the ", " a ", " an ", " is ", " are ", " has ", " not ", " no ", " it "];
+
+/// Like [`wrap`], and lays out the remedies of these `findings` as steps, if they have any.
+pub(crate) fn for_terminal<'a>(
+    text: &str,
+    findings: impl IntoIterator<Item = &'a Diagnosis>,
+    width: usize,
+) -> String {
+    let mut text = text.to_owned();
+    for found in findings.into_iter().filter(|_| width != usize::MAX) {
+        let rows = commands::plain_rows(&found.manual_steps(), width.min(MAX_COLUMNS));
+        if !rows.is_empty()
+            && let Some((before, after)) = text.split_once(&found.finding().remedy)
+        {
+            let pointer = found.remedy_without_steps("Follow the steps below.");
+            let after = after.strip_prefix([' ', '\n']).unwrap_or(after);
+            text = format!("{before}{pointer}\n\n{}\n\n{after}", rows.join("\n"));
+        }
+    }
+    wrap(&text, width)
+}
 
 /// A `width` of `usize::MAX` stands for a pipe or a file, where each message stays one line for `grep`.
 pub(crate) fn wrap(text: &str, width: usize) -> String {
@@ -19,7 +45,9 @@ pub(crate) fn wrap(text: &str, width: usize) -> String {
 
 fn wrap_line(line: &str, width: usize) -> String {
     let is_table = line.starts_with(['|', '+']);
-    if is_table || display_width(line) <= width {
+    // An indented row with a label and a command, or a command alone.
+    let is_command = line.starts_with(' ') && !line.ends_with('.') && !is_prose(line);
+    if is_table || is_command || display_width(line) <= width {
         return line.to_owned();
     }
 
@@ -38,6 +66,10 @@ fn wrap_line(line: &str, width: usize) -> String {
     rows.join("\n")
 }
 
+fn is_prose(text: &str) -> bool {
+    PROSE_WORDS.iter().any(|word| text.contains(word))
+}
+
 /// Words and commands, each with the space after it. A command is in backticks, or follows a colon
 /// at the end of a line that has no period.
 fn unbreakable_pieces(line: &str) -> Vec<&str> {
@@ -45,7 +77,9 @@ fn unbreakable_pieces(line: &str) -> Vec<&str> {
     let mut pieces: Vec<_> = Vec::new();
     let last_sentence = line.rfind(". ").unwrap_or_default();
     let ends_in_command = !line.trim_end_matches("\x1b[0m").ends_with('.');
-    let colon = line.match_indices(": ").find(|(at, _)| ends_in_command && *at > last_sentence);
+    let colon = line
+        .match_indices(": ")
+        .find(|(at, _)| ends_in_command && *at > last_sentence && !is_prose(&line[*at..]));
     let (prose, command) = line.split_at(colon.map_or(line.len(), |(at, colon)| at + colon.len()));
 
     pieces.extend(prose.split_inclusive(|c| {

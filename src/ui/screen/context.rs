@@ -259,6 +259,13 @@ impl Context {
         self.scroll = Scroll::default();
     }
 
+    /// A terminal does not confirm that it has taken the text.
+    pub(crate) fn copy(&mut self, commands: &str) -> Vec<Effect> {
+        let notice = "Sent to the terminal's clipboard. If it does not paste, use the mouse.";
+        self.notice = Some(notice.to_owned());
+        vec![Effect::Copy(commands.to_owned())]
+    }
+
     /// The window's width. An unknown window counts as 80 columns wide.
     pub(crate) fn columns(&self) -> u16 {
         if self.window.0 == 0 { 80 } else { self.window.0 }

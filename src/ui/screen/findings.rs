@@ -10,14 +10,13 @@ use crate::{
     event::Finding,
     logic::{
         connect::client_status::ClientStatus,
-        findings::{Diagnosis, FindingId, Fix, Tag, merge, placeholder},
+        findings::{Diagnosis, FindingId, Fix, Tag, merge},
         run_view::RunView,
     },
 };
 
 /// Two rows of a panel, at 80 columns.
-const MAX_COMMAND_BYTES: usize = 120;
-const COMMANDS_ON_EXIT: &str = "The commands that keep this cluster are too long to copy from here. Press q, and quorate prints them.";
+const MAX_REMEDY_BYTES: usize = 130;
 
 /// What `quorate status` would report now. It is checked along with the applications.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -53,23 +52,20 @@ pub(crate) fn of_run(run: &RunView) -> Vec<DiagnosedFinding> {
 pub(super) fn for_page(run: &RunView, finding: &Finding) -> DiagnosedFinding {
     let mut found =
         DiagnosedFinding { finding: finding.clone(), diagnosis: run.diagnosis(finding) };
-    if has_long_commands(&found.diagnosis) {
-        COMMANDS_ON_EXIT.clone_into(&mut found.finding.remedy);
+    if finding.remedy.len() > MAX_REMEDY_BYTES && !found.diagnosis.manual_steps().is_empty() {
+        found.finding.remedy =
+            found.diagnosis.remedy_without_steps("\"Show the commands\" has the steps.");
     }
     found
 }
 
-/// A panel would wrap these commands or cut them off, so that nobody could copy them.
-fn has_long_commands(found: &Diagnosis) -> bool {
-    let is_repair = found.id() == FindingId::RepairFirst || found.id() == FindingId::EarlierAttempt;
-    let commands = found.value(placeholder::steps).or(found.value(placeholder::command));
-    is_repair && commands.is_some_and(|commands| commands.len() > MAX_COMMAND_BYTES)
-}
-
-/// The current remedies that the pages leave for the terminal.
-pub(crate) fn remedies_on_exit(cx: &Context) -> Vec<String> {
-    let all = current(cx).into_iter().map(|found| found.diagnosis);
-    all.filter(has_long_commands).map(|found| found.finding().remedy).collect()
+/// The first current fault that the user has to repair with commands.
+pub(crate) fn manual_repair(cx: &Context) -> Option<Diagnosis> {
+    if cx.live.hides_cause() {
+        return None;
+    }
+    let mut all = current(cx).into_iter().map(|found| found.diagnosis);
+    all.find(|found| !found.manual_steps().is_empty())
 }
 
 pub(crate) fn current(cx: &Context) -> Vec<DiagnosedFinding> {

@@ -6,6 +6,7 @@ use super::{Context, Effect, Exit, JobError, MenuItem, PageId};
 use crate::{
     app::importing::{FoundCluster, SavedCluster},
     cluster::ClusterName,
+    logic::findings::Diagnosis,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,6 +28,7 @@ pub enum ImportReport {
         file: PathBuf,
     },
     BadFolder(JobError),
+    NeedsRepair(Box<Diagnosis>),
     Found(FoundCluster),
     Saved(SavedCluster),
     Failed(JobError),

@@ -115,6 +115,7 @@ pub(crate) fn is_visible(cx: &Context) -> bool {
 
     let pages = [
         PageId::Cluster,
+        PageId::Commands,
         PageId::Changes,
         PageId::Backups,
         PageId::Connect,

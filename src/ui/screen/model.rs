@@ -9,7 +9,7 @@ use std::{
 
 pub use self::plan_origin::PlanOrigin;
 use super::{
-    Context, PageId, Pages, StepStatus,
+    Context, Overlay, PageId, Pages, StepStatus,
     input::{field::Field, keymap::Command, outline::Outline},
     key_hints, live,
     page::Page,
@@ -151,6 +151,15 @@ impl Model {
     }
 
     pub fn takes_mouse(&self) -> bool {
-        !self.mouse.is_off
+        !self.mouse.is_off && !self.shows_commands()
+    }
+
+    pub(crate) fn shows_commands(&self) -> bool {
+        self.page == PageId::Commands || self.overlay == Some(Overlay::Connection)
+    }
+
+    /// Whether `q` may be a part of some text.
+    pub(crate) fn takes_letters(&self) -> bool {
+        self.typing() || self.shell_has_focus()
     }
 }

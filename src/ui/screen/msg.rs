@@ -120,6 +120,8 @@ pub enum Effect {
     Seek {
         to_ms: u64,
     },
+    /// Offer text to the terminal's clipboard.
+    Copy(String),
     /// Release the terminal until the program is in the foreground again.
     Suspend,
     /// Clear the terminal and redraw everything.

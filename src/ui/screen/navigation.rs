@@ -4,7 +4,7 @@ pub(super) mod breadcrumbs;
 pub(super) mod wizard;
 
 use super::{PageId, edits::EditKind};
-use crate::{cluster::MemberName, event::Step};
+use crate::{cluster::MemberName, event::Step, logic::findings::Diagnosis};
 
 /// A page to open, with its parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,6 +29,10 @@ pub enum Destination {
     ResumedRun,
     /// A shell on the selected node.
     Shell,
+    /// The steps that repair this fault.
+    Commands(Box<Diagnosis>),
+    /// The Import page, which repeats its search.
+    ImportAgain,
     /// The Edit page, with the form for this kind of change.
     Edit(EditKind),
     Drill {

@@ -8,6 +8,7 @@ pub mod certificates;
 pub mod changes;
 pub mod clients;
 pub mod cluster;
+pub mod commands;
 pub mod connect;
 pub mod disposable;
 pub mod drill;
@@ -77,6 +78,8 @@ pages! {
     ByHand in by_hand,
     /// The cluster's health or the run's failure, and the available actions.
     Cluster in cluster,
+    /// The steps of a repair by hand.
+    Commands in commands,
     /// A failover drill, which stops members on purpose.
     Drill in drill,
     /// The exercises on practice machines: what is done, and what comes next.

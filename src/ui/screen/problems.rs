@@ -11,7 +11,7 @@ use crate::{
         words::list,
     },
     logic::{
-        findings::{FindingId, Fix, Tag, has_tag, placeholder},
+        findings::{Diagnosis, FindingId, Fix, Tag, has_tag, placeholder},
         run_view::RunView,
     },
     ui::screen::Context,
@@ -34,6 +34,8 @@ pub struct Problem {
     /// Possible causes that the diagnosis excluded.
     pub ruled_out: Vec<String>,
     pub remedy: String,
+    /// Set if the remedy has steps for the user to run.
+    pub manual_repair: Option<Diagnosis>,
 }
 
 impl From<&Finding> for Problem {
@@ -86,7 +88,12 @@ fn blocking_findings(run: &RunView) -> Vec<Problem> {
     });
     blockers
         .into_iter()
-        .map(|finding| Problem::from(&super::findings::for_page(run, finding).finding))
+        .map(|finding| {
+            let found = super::findings::for_page(run, finding);
+            let manual_repair =
+                Some(found.diagnosis).filter(|fault| !fault.manual_steps().is_empty());
+            Problem { manual_repair, ..Problem::from(&found.finding) }
+        })
         .collect()
 }
 

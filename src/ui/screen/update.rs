@@ -11,6 +11,8 @@ mod words;
 
 use std::{ops::ControlFlow, time::Duration};
 
+use ratatui::layout::Rect;
+
 pub use self::follow::follow_replay;
 use super::{
     Artifact, Context, Destination, Dialog, Effect, Exit, JobError, JobProgress, JobResult, Model,
@@ -19,7 +21,7 @@ use super::{
     applications, backups, dialog, firewalls, fixes, folder,
     input::{keymap::Command, outline::Control},
     live, other_ca, pages, predictions, replay, status_line,
-    widgets::scroll::Scroll,
+    widgets::{layout, scroll::Scroll},
 };
 use crate::{
     event::{Looked, Step},
@@ -39,12 +41,18 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         msg,
         Msg::HostKey(_) | Msg::Prompt { .. } | Msg::Done(JobResult::LoginFinished { .. })
     );
+    let is_key = matches!(msg, Msg::Key(_));
+    let had_commands = model.shows_commands();
     let mut effects = dispatch(model, msg);
     if is_from_login {
         effects.extend(model.pages.access.follow_logins(&mut model.cx));
     }
     let mut effects = open_pages(model, effects);
     effects.extend(model.pages.by_hand.catch_up(&mut model.cx));
+    // A terminal copies the blanks that have overwritten old text. After a backslash, they break a command.
+    if model.shows_commands() && (is_key || !had_commands) {
+        effects.push(Effect::Redraw);
+    }
 
     if records_view
         && let Some(view) = recorded_view(model)
@@ -117,8 +125,12 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         ControlFlow::Break(effects) => return effects,
     };
 
+    let (columns, rows) = model.window;
+    let is_hidden = columns > 0 && layout::too_small(Rect::new(0, 0, columns, rows));
     let Model { cx, pages, .. } = model;
     match msg {
+        Msg::Key(key) if is_hidden => return keys::on_key_while_hidden(model, &key),
+        Msg::Mouse(_) | Msg::Paste(_) if is_hidden => {}
         Msg::Tick(now) => return on_tick(model, now),
 
         Msg::SeekDone(seek) => return replay::on_seek_done(model, *seek),

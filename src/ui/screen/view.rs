@@ -10,7 +10,7 @@ use super::{
     widgets::{
         ascii, dialog, diffs, draft, frame, header, headline, help, hints, journal,
         layout::{self, Extras, Parts},
-        log, member_table, menu, replay,
+        log, member_table, menu, panel, replay,
         row_writer::RowWriter,
         script, sidebar,
         theme::Theme,
@@ -25,7 +25,8 @@ pub fn view(model: &Model, frame: &mut Frame<'_>) {
     model.clear_targets();
     let theme = Theme { has_keys: !model.is_export, ..Theme::new(model.appearance.color) };
     if layout::too_small(area) {
-        let text = layout::too_small_message(area);
+        let text =
+            layout::too_small_message(area, if model.takes_letters() { "Ctrl-C" } else { "q" });
         RowWriter::new(area, frame.buffer_mut()).paragraph(&text);
     } else {
         draw_screen(model, &theme, area, frame);
@@ -116,7 +117,14 @@ fn has_extra_panes(model: &Model) -> bool {
 }
 
 fn wants_sidebar(model: &Model, width: u16) -> bool {
-    if has_extra_panes(model) {
+    // A selection with the mouse would include the sidebar.
+    if matches!(
+        model.overlay,
+        Some(Overlay::Log | Overlay::Script | Overlay::Diffs | Overlay::Checks)
+    ) && model.replay.is_none()
+    {
+        false
+    } else if has_extra_panes(model) {
         true
     } else if model.overlay == Some(Overlay::Why) {
         !model.current_page().shows_lesson(model)
@@ -137,6 +145,9 @@ fn draw_body(
         && !is_in_sidebar
     {
         draw_overlay(model, overlay, theme, RowWriter::new(parts.body, buf));
+        if overlay != Overlay::Vitals {
+            panel::remove_sides(parts.body, buf);
+        }
     } else if let Some(question) = model.current_page().question(model) {
         frame::draw(model, &question, theme, parts, buf);
     } else {

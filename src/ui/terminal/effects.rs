@@ -11,6 +11,7 @@ use std::{
     },
 };
 
+use crossterm::{clipboard::CopyToClipboard, execute};
 use ratatui::{Terminal, backend::Backend};
 
 use super::{Services, by_hand::OpenShell, guard, jobs, prompter::PendingPrompts, replay};
@@ -72,6 +73,7 @@ impl EffectRunner {
                     let _ = seek_tx.send(to_ms);
                 }
             }
+            Effect::Copy(text) => execute!(io::stdout(), CopyToClipboard::to_clipboard_from(text))?,
             Effect::Suspend => {
                 guard::suspend()?;
                 screen.clear()?;

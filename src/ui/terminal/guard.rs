@@ -15,7 +15,10 @@ use crossterm::{
     event::{DisableBracketedPaste, EnableBracketedPaste},
     execute,
     style::Print,
-    terminal::{EnterAlternateScreen, LeaveAlternateScreen, disable_raw_mode, enable_raw_mode},
+    terminal::{
+        Clear, ClearType, EnterAlternateScreen, LeaveAlternateScreen, disable_raw_mode,
+        enable_raw_mode,
+    },
 };
 use rustix::{
     process::{Signal, getpid, kill_process},
@@ -56,7 +59,14 @@ impl Drop for Guard {
 fn take() -> io::Result<()> {
     TAKEN.store(true, Ordering::SeqCst);
     enable_raw_mode()?;
-    execute!(stdout(), EnterAlternateScreen, EnableBracketedPaste, cursor::Hide)
+    // By default, GNU screen has no alternate screen.
+    execute!(
+        stdout(),
+        EnterAlternateScreen,
+        Clear(ClearType::All),
+        EnableBracketedPaste,
+        cursor::Hide
+    )
 }
 
 /// Restores the terminal. Safe to call from anywhere, and more than once; errors are ignored, since
@@ -64,6 +74,7 @@ fn take() -> io::Result<()> {
 pub(crate) fn restore() {
     if TAKEN.swap(false, Ordering::SeqCst) {
         report_mouse(false);
+        let _ = execute!(stdout(), Clear(ClearType::All), cursor::MoveTo(0, 0));
         let _ = execute!(stdout(), DisableBracketedPaste, LeaveAlternateScreen, cursor::Show);
         // Keys that were typed for quorate, such as a password, must not reach the user's shell.
         let _ = tcflush(rustix::stdio::stdin(), QueueSelector::IFlush);

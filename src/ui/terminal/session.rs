@@ -8,6 +8,7 @@ use std::{
 use ratatui::{Frame, Terminal, backend::CrosstermBackend};
 
 use super::{
+    colors::Depth,
     dedup_backend::DedupBackend,
     effects::EffectRunner,
     guard::{self, FrameWriter, Guard},
@@ -15,7 +16,10 @@ use super::{
     main_loop,
     signals::SignalThread,
 };
-use crate::ui::screen::{Exit, Model, Msg};
+use crate::ui::{
+    plain::wrap::wrap,
+    screen::{Exit, Model, Msg, pages::commands},
+};
 
 /// Bounded, so that a node flooding its log is slowed down instead of filling the memory.
 const INBOX_CAPACITY: usize = 256;
@@ -26,6 +30,8 @@ pub struct Session {
     active: Option<ActiveTerminal>,
     /// Printed once the terminal is restored.
     exit_lines: Vec<String>,
+    /// Those that the last screen had for the user to run. They follow `exit_lines`.
+    commands: Vec<String>,
     /// As the last screen has left it.
     is_mouse_off: Option<bool>,
 }
@@ -62,7 +68,11 @@ impl Session {
     pub fn release(&mut self) -> io::Result<()> {
         self.active = None;
         let mut out = stdout().lock();
-        for line in self.exit_lines.drain(..) {
+        let columns = crossterm::terminal::size().ok().map(|(columns, _)| usize::from(columns));
+        let width = columns.filter(|columns| *columns > 0).unwrap_or(usize::MAX);
+        for line in
+            self.exit_lines.drain(..).map(|line| wrap(&line, width)).chain(self.commands.drain(..))
+        {
             writeln!(out, "{line}")?;
         }
         out.flush()
@@ -92,9 +102,14 @@ impl Session {
         model.mouse.is_off = self.is_mouse_off.unwrap_or_else(|| {
             std::env::var_os("QUORATE_NO_MOUSE").is_some_and(|value| !value.is_empty())
         });
+        let depth =
+            Depth::detect(|name| std::env::var(name).ok()).filter(|_| model.appearance.color);
         let view = |model: &Model, frame: &mut Frame<'_>| {
             guard::report_mouse(model.takes_mouse());
             view(model, frame);
+            if let Some(depth) = depth {
+                depth.make_readable(frame.buffer_mut());
+            }
         };
         let exit = main_loop::run(screen, model, inbox, view, |effect, screen| {
             effects.perform(effect, screen, &messages)
@@ -104,6 +119,7 @@ impl Session {
         drop(input);
         // Until the next screen, nothing reads the reports.
         guard::report_mouse(false);
+        self.commands = commands::rows_on_exit(model);
         self.is_mouse_off = Some(model.mouse.is_off);
         exit
     }

@@ -1,8 +1,11 @@
 //! A script's `screen` statements: someone who repairs a cluster without leaving the wizard.
 
-use super::workplace::Workplace;
+use super::{
+    script::{Place, Shell},
+    workplace::Workplace,
+};
 use crate::{
-    shared::session::Session,
+    shared::{command_rows::selected_step, session::Session},
     support::{
         lab::program,
         screen::{DOWN, ENTER, ESC, LEFT, RIGHT, UP},
@@ -30,6 +33,7 @@ pub(crate) enum ScreenAction {
     Press(String),
     Choose(String),
     RunPlan,
+    Repair { steps: usize },
     SetUp(String),
 }
 
@@ -43,6 +47,7 @@ impl ScreenAction {
             "press" => Self::Press(text),
             "choose" => Self::Choose(text),
             "set-up" => Self::SetUp(text),
+            "repair" => Self::Repair { steps: text.parse().map_err(|_| "not a number of steps")? },
             "run" => Self::RunPlan,
             _ => return Err(format!("the screen cannot {verb:?}")),
         })
@@ -73,9 +78,10 @@ impl ScreenAction {
             }
             Self::Choose(title) => {
                 wait_for_any(&mut session, &[title]);
-                session.pick(DOWN, title);
+                session.pick(if session.text().contains("←→ menu") { RIGHT } else { DOWN }, title);
             }
             Self::SetUp(machines) => set_up(&mut session, &expand(machines)),
+            Self::Repair { steps } => repair(&mut session, *steps, place),
             Self::RunPlan => run_plan(&mut session),
         }
         session
@@ -134,6 +140,28 @@ fn run_plan(session: &mut Session) {
 
     wait_for_any(session, &["Your cluster is up.", "members are up. You can lose", "Try again"]);
     assert!(!shows(&session.text(), "Try again"), "the run has failed:\n{}", session.text());
+}
+
+/// Runs the rows of each step on the machine that its heading names.
+fn repair(session: &mut Session, steps: usize, place: &Workplace<'_>) {
+    let mut shells = Vec::new();
+    for number in 1..=steps {
+        let pointer = format!(" ▸ {number} ");
+        session.wait_until(&pointer, 1, |screen| {
+            screen.contains(&pointer) && screen.contains("c copy")
+        });
+        let screen = session.text();
+        let (heading, rows) = selected_step(&screen);
+        if let Some(node) = place.lab.nodes().into_iter().find(|node| heading.contains(node)) {
+            shells
+                .push(Shell { place: Place::Nodes(vec![node.to_owned()]), script: String::new() });
+        }
+        shells.last_mut().expect("a machine").script += &(rows + "\n");
+        session.press(DOWN);
+    }
+    for shell in &shells {
+        place.run(shell)[0].assert_exit(0);
+    }
 }
 
 fn wait_for_any(session: &mut Session, texts: &[&str]) {

@@ -117,7 +117,7 @@ pub(crate) fn shown_command(screen: &str) -> Option<Vec<String>> {
         })?;
 
     let mut command = vec![last.to_owned()];
-    while last.ends_with('\\') {
+    while last.ends_with(['\\', '&']) || rows.clone().next().is_some_and(is_command) {
         last = rows.next()?;
         command.push(last.to_owned());
     }

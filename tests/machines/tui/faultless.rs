@@ -27,7 +27,8 @@ const RELEASE: [&str; 2] = ["$ tar -xzf etcd-v3.6.", "✓ etcd 3.6."];
 /// The red and yellow text of each row, and the words and symbols of a fault in any color.
 fn alarms(terminal: &avt::Terminal) -> Vec<String> {
     let is_red_or_yellow = |cell: &&avt::Cell| {
-        matches!(cell.pen().foreground(), Some(avt::Color::Indexed(1 | 3 | 9 | 11)))
+        matches!(cell.pen().foreground(), Some(avt::Color::Indexed(167 | 136)))
+            || matches!(cell.pen().background(), Some(avt::Color::Indexed(210 | 221)))
     };
     let mut alarms = Vec::new();
     for line in terminal.screen().visible_lines() {
@@ -70,8 +71,8 @@ fn watch_and_assert_calm(mut session: Session, installation: [&str; 2]) {
     }
 
     // The search has to notice a color alone, written as the screen writes it.
-    assert!(session.raw_text().contains("[38;5;2"), "nothing was green");
-    session.screen.feed("\x1b[H\x1b[38;5;3myellow".chars());
+    assert!(session.raw_text().contains("[38;5;28"), "nothing was green");
+    session.screen.feed("\x1b[H\x1b[38;5;136myellow".chars());
     assert_eq!(alarms(&session.screen), ["yellow"]);
 }
 

@@ -60,17 +60,42 @@ pub(super) fn move_aside(service: &Service, id: MemberId) -> String {
     format!("systemctl stop {unit} && mkdir -p {dir}/aside.{id} && mv -b {paths} {dir}/aside.{id}")
 }
 
-pub(super) fn free_space(service: &Service, etcd: &RunningEtcd, compacts: bool) -> Option<String> {
-    let mut requests = Vec::new();
-    if compacts {
-        requests.push(format!("compact --physical {} --command-timeout 1h", etcd.revision?));
+/// The commands that free a database's space, for one shell.
+pub(super) struct FreeSpace {
+    export: String,
+    compact: Option<String>,
+    defragment: String,
+    disarm: Option<String>,
+}
+
+impl FreeSpace {
+    pub(super) fn new(service: &Service, etcd: &RunningEtcd, compacts: bool) -> Option<Self> {
+        let etcdctl = etcdctl(service);
+        let revision = if compacts { Some(etcd.revision?) } else { None };
+        Some(Self {
+            export: export(service, etcd)?,
+            compact: revision
+                .map(|to| format!("{etcdctl} compact --physical {to} --command-timeout 1h")),
+            defragment: format!("{etcdctl} defrag --cluster --command-timeout 1h"),
+            disarm: (etcd.is_full && !etcd.is_corrupt).then(|| format!("{etcdctl} alarm disarm")),
+        })
     }
-    requests.push("defrag --cluster --command-timeout 1h".to_owned());
-    if etcd.is_full && !etcd.is_corrupt {
-        requests.push("alarm disarm".to_owned());
+
+    /// It continues after a failure: the history may be compacted already, and a member may be down.
+    pub(super) fn one_line(&self) -> String {
+        let Self { export, compact, defragment, disarm } = self;
+        [export].into_iter().chain(compact).chain([defragment]).chain(disarm).join("; ")
     }
-    // The history may be compacted already, and a member may be down.
-    etcdctl(service, etcd, &requests, "; ")
+
+    /// For the same reason, each command is a step of its own.
+    pub(super) fn step_values(self) -> Vec<(String, String)> {
+        let values = [
+            ("compact", [self.export].into_iter().chain(self.compact).join("; ")),
+            ("defragment", self.defragment),
+            ("disarm", self.disarm.unwrap_or_default()),
+        ];
+        values.map(|(name, commands)| (name.to_owned(), commands)).into()
+    }
 }
 
 pub(super) fn change_members(
@@ -85,7 +110,8 @@ pub(super) fn change_members(
         let urls = quote(added.etcd.setting(PEER_URLS)?);
         requests.push(format!("member add {} --peer-urls {urls}", quote(name(added))));
     }
-    etcdctl(service, etcd, &requests, " && ")
+    let mut commands = requests.iter().map(|request| format!("{} {request}", etcdctl(service)));
+    Some(format!("{}; {}", export(service, etcd)?, commands.join(" && ")))
 }
 
 /// Fetches the data of a member that has just been added to the `others`.
@@ -157,12 +183,7 @@ fn name(service: &Service) -> &str {
 }
 
 /// Uses variables, because etcdctl refuses a flag whose variable a login profile has set.
-fn etcdctl(
-    service: &Service,
-    etcd: &RunningEtcd,
-    requests: &[String],
-    separator: &str,
-) -> Option<String> {
+fn export(service: &Service, etcd: &RunningEtcd) -> Option<String> {
     let own = etcd.members.iter().find(|entry| entry.id == etcd.id)?;
     let mut variables = vec![("ENDPOINTS", own.client_urls.first()?.clone())];
     variables.extend(tls_files(service));
@@ -174,17 +195,21 @@ fn etcdctl(
         variables.push(("USER", "root".to_owned()));
     }
 
-    let program = match service.etcd.executable.rsplit_once('/') {
+    let mut pairs =
+        variables.iter().map(|(name, value)| format!("ETCDCTL_{name}={}", quote(value)));
+    Some(format!("export {}", pairs.join(" ")))
+}
+
+/// The program, quoted for a shell.
+fn etcdctl(service: &Service) -> String {
+    match service.etcd.executable.rsplit_once('/') {
         // In the Red Hat family, sudo's `PATH` lacks even /usr/local/bin.
         Some(("/usr/bin", _)) => "etcdctl".to_owned(),
-        Some((dir, _)) if service.etcd.tools.contains("etcdctl") => format!("{dir}/etcdctl"),
+        Some((dir, _)) if service.etcd.tools.contains("etcdctl") => {
+            quote(&format!("{dir}/etcdctl")).to_string()
+        }
         _ => "etcdctl".to_owned(),
-    };
-    Some(format!(
-        "export {}; {}",
-        variables.iter().map(|(name, value)| format!("ETCDCTL_{name}={}", quote(value))).join(" "),
-        requests.iter().map(|request| format!("{} {request}", quote(&program))).join(separator)
-    ))
+    }
 }
 
 /// A peer certificate always suits a client, but a server certificate may not.

@@ -80,7 +80,8 @@ fn with_offers(finding: Diagnosis, attempt: &EarlierAttempt) -> Diagnosis {
         (Err(Hindrance::Fault(fault)), _) if !is_unused => {
             let Finding { says, cause, remedy, .. } = fault.finding();
             let values = values!(fault = format!("{says} {cause}"), steps = remedy);
-            finding.with_variant(Variant::EARLIER_ATTEMPT_REPAIR, values)
+            let repair = Some(Box::new(Diagnosis::clone(fault)));
+            Diagnosis { repair, ..finding.with_variant(Variant::EARLIER_ATTEMPT_REPAIR, values) }
         }
         (Err(Hindrance::OtherCertificates { command, expiry }), _) if !is_unused => match expiry {
             Some(expiry) => {

@@ -12,7 +12,6 @@ use crate::{
         importing::{PendingImport, existing_file},
         user_files::parse_path,
     },
-    logic::script::quote,
     runtime::{
         engine::connector::ssh::SshConnector,
         import::{Entry, ImportError},
@@ -68,14 +67,10 @@ fn try_run(
             }
 
             match PendingImport::discover(ssh, &Entry::parse(&machine)?, &dir, cancel) {
-                // The space under a field has no room for the commands.
-                Err(Error::Import(ImportError::NeedsRepair(fault))) => {
-                    ImportReport::Failed(JobError::new(format!(
-                        "the cluster needs a repair first. {} To see how, run `quorate import {} --into {}`",
-                        fault.says,
-                        quote(&machine),
-                        quote(&dir.to_string_lossy())
-                    )))
+                Err(Error::Import(ImportError::NeedsRepair(fault)))
+                    if !fault.manual_steps().is_empty() =>
+                {
+                    ImportReport::NeedsRepair(fault)
                 }
                 import => ImportReport::Found(pending.insert(import?).summary()),
             }

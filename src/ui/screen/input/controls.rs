@@ -85,6 +85,12 @@ impl<Id: Clone + PartialEq> Controls<Id> {
         Self { entry: Some(id), ..self }
     }
 
+    /// Lets Down on a button move to the control with this index, instead of to the next button.
+    pub(crate) fn down_from_buttons(mut self, index: usize) -> Self {
+        self.outline.below_buttons = Some(index);
+        self
+    }
+
     /// For a page that offers the next step whenever one is done: the focus stays on the initial
     /// control, whichever that is, until the user moves it.
     pub(crate) fn stepwise(self) -> Self {

@@ -36,6 +36,11 @@ pub(crate) trait Form {
         None
     }
 
+    /// Whether Backspace in this field returns to the row above, as it does in an editor.
+    fn is_empty_line(&self, _: &Context, _: &Self::Id) -> bool {
+        false
+    }
+
     /// Called after each key or paste that has changed a field's text.
     fn on_edit(&mut self, _: &mut Context, _: &Self::Id) -> Vec<Effect> {
         Vec::new()

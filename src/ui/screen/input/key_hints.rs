@@ -44,6 +44,11 @@ impl KeyHint {
         entry.map_or(&self.label, |(_, help)| help)
     }
 
+    /// In a shell, the same key types the command.
+    pub fn copy() -> Self {
+        Self::new(&[Command::TypeCommand], "copy").with_keys("c".to_owned())
+    }
+
     pub fn arrows_up_down(label: &'static str) -> Self {
         Self::new(&[Command::Up, Command::Down], label)
     }
@@ -98,7 +103,8 @@ pub fn key_hints(model: &Model) -> Vec<KeyHint> {
 /// Whether a page's key binding stays active while `overlay` covers the page.
 fn applies_under(overlay: Overlay, hint: &KeyHint) -> bool {
     hint.commands.contains(&Command::Play)
-        || (overlay == Overlay::Connection && hint.commands == [Command::Add])
+        || (overlay == Overlay::Connection
+            && matches!(hint.commands, [Command::Add | Command::TypeCommand]))
 }
 
 /// The page's own key bindings, ignoring any overlay.

@@ -55,6 +55,8 @@ pub struct Outline {
     /// The controls that `yes` and `no` select.
     pub yes_no: Option<(usize, usize)>,
     pub picker: Option<Picker>,
+    /// Where Down leads from a button, if not to the next one.
+    pub below_buttons: Option<usize>,
     /// How many buttons are before *More* at most.
     pub fold: Option<usize>,
 }
@@ -130,6 +132,7 @@ impl Outline {
                 self.row_start(self.tab_stop((0..buttons).rev())?)
             }
             Command::Up => self.in_column_of(from, self.row_start(from).checked_sub(1)?),
+            Command::Down if is_on_button && self.below_buttons.is_some() => self.below_buttons?,
             Command::Down => self.in_column_of(from, self.next_row(from)?),
             Command::Left if is_on_button => from.checked_sub(1)?.max(buttons),
             Command::Right if is_on_button || buttons == len => from + 1,

@@ -40,9 +40,9 @@ impl Word {
         let wanted = format!(" {}", self.text.trim_start_matches('/').to_lowercase());
         let matches = labels.filter_map(|(index, label)| {
             let position = format!(" {}", label.to_lowercase()).find(&wanted)?;
-            Some((position > 0, index))
+            Some((position > 0, label.len() >= wanted.len(), index))
         });
-        matches.min().map(|(_, index)| index)
+        matches.min().map(|(.., index)| index)
     }
 }
 

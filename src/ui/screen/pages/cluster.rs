@@ -19,12 +19,12 @@ use self::{
 use crate::{
     app::report_file::SavedReport,
     event::{Step, words::count},
-    logic::{findings::FixKind, machine_kind::MachineKind},
+    logic::{findings::Diagnosis, machine_kind::MachineKind},
     ui::screen::{
         Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError, OpenedFrom,
         Overlay, Page, PageId, ReplaySource,
         edits::EditKind,
-        fixes,
+        findings, fixes,
         health::shows_failure,
         input::{
             controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
@@ -133,11 +133,9 @@ impl Cluster {
                 self.choose(ClusterAction::Exercises);
             }
         } else if was_failure && !shows_failure(cx) && cx.live.fault().is_none() {
-            self.choose(if recovered {
-                ClusterAction::CheckAgain
-            } else {
-                ClusterAction::Fix(FixKind::Up)
-            });
+            if recovered {
+                self.choose(ClusterAction::CheckAgain);
+            }
             self.select_remedy(cx);
         } else if !had_selection || !self.is_picked {
             self.select_remedy(cx);
@@ -205,6 +203,7 @@ impl Cluster {
         let open = |destination| vec![Effect::Open(destination)];
         match action {
             ClusterAction::Fix(kind) => fixes::start(cx, kind),
+            ClusterAction::Commands => show_commands(findings::manual_repair(cx)),
             ClusterAction::Backups => open(Destination::Page(PageId::Backups)),
             ClusterAction::Shell => open(Destination::Shell),
             ClusterAction::Help => self.give_help(cx),
@@ -238,6 +237,10 @@ impl Cluster {
             ClusterAction::Leave => vec![Effect::Exit(Exit::Quit)],
         }
     }
+}
+
+fn show_commands(fault: Option<Diagnosis>) -> Vec<Effect> {
+    Vec::from_iter(fault.map(|fault| Effect::Open(Destination::Commands(fault.into()))))
 }
 
 fn ask_to_start_over(cx: &mut Context) {
@@ -336,8 +339,7 @@ impl Page for Cluster {
         let mut key_hints = vec![
             KeyHint::new(&[Command::Enter], label),
             KeyHint::new(&[Command::Left, Command::Right], "menu"),
-            KeyHint::new(&[Command::Up], "member"),
-            KeyHint::new(&[Command::Down], "").with_help(&["next menu entry"]),
+            KeyHint::arrows_up_down("member"),
         ];
 
         let is_unhealthy = live::if_unhealthy(cx).is_some();

@@ -8,7 +8,9 @@ use ratatui::buffer::Buffer;
 use self::offer::Offer;
 use crate::{
     logic::{
-        connect::{Client, Connection, outcome::Outcome, profile::Api},
+        connect::{
+            Client, Connection, outcome::Outcome, profile::Api, settings::split_at_commands,
+        },
         findings::FixKind,
         spec::Application,
     },
@@ -20,7 +22,10 @@ use crate::{
             keymap::Command,
         },
         kubernetes,
-        widgets::{frame::Question, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{
+            commands, frame::Question, layout::Parts, row_writer::RowWriter, sidebar, text,
+            theme::Theme,
+        },
     },
 };
 
@@ -139,6 +144,18 @@ impl Connect {
         cx.notice = None;
     }
 
+    /// The last result's commands, after the sentence that says where to run them.
+    fn commands(&self) -> Option<(&str, String)> {
+        let (_, Ok(outcome)) = self.result.as_ref()? else { return None };
+        let (before, commands, _) = split_at_commands(&outcome.instructions)?;
+        Some((before.lines().last()?, commands))
+    }
+
+    pub(crate) fn rows_on_exit(&self, width: usize) -> Vec<String> {
+        let Some((sentence, line)) = self.commands() else { return Vec::new() };
+        [text::wrap(sentence, width, "", ""), commands::rows(&line, width)].concat()
+    }
+
     /// The status line below the result.
     pub(crate) fn result_line(&self, cx: &Context) -> String {
         let command = self.result.as_ref().map(|(client, _)| client.command(&cx.cluster_arg()));
@@ -215,6 +232,9 @@ impl Page for Connect {
         let enter =
             if self.focused(cx) == Some(Control::AddAnother) { "add another" } else { "connect" };
         let mut key_hints = vec![KeyHint::new(&[Command::Enter], enter)];
+        if cx.overlay == Some(Overlay::Connection) && self.commands().is_some() {
+            key_hints.push(KeyHint::copy());
+        }
         if self.naming.is_none() {
             key_hints
                 .extend(self.offer(cx).map(|offer| KeyHint::new(&[Command::Add], offer.label)));
@@ -263,6 +283,9 @@ impl Page for Connect {
                 vec![Effect::Exit(Exit::Check)]
             }
             (Command::Back, None) => vec![Effect::Open(Destination::Page(PageId::Cluster))],
+            (Command::TypeCommand, _) => {
+                self.commands().map_or_else(Vec::new, |(_, line)| cx.copy(&line))
+            }
             (Command::Add, None) => {
                 let edit = self.offer(cx).map(|offer| Destination::Edit(offer.edit));
                 edit.map(Effect::Open).into_iter().collect()

@@ -88,6 +88,7 @@ impl Edit {
         let EditReport::Read(file) = report else { return self.continue_writing(cx) };
         self.fields.suggest(cx, &file);
         self.file = Some(file);
+        self.take_selection(cx);
         if matches!(self.work, Work::Reading) { self.propose(cx) } else { Vec::new() }
     }
 
@@ -138,8 +139,24 @@ impl Edit {
         self.error = Some(sentence(&NewMemberError::DeclinedKey(host.to_owned())));
     }
 
+    fn candidates(&self, cx: &Context) -> Vec<(String, String)> {
+        self.file.as_ref().map(|file| proposal::candidates(cx, file)).unwrap_or_default()
+    }
+
+    fn take_selection(&mut self, cx: &Context) {
+        if let Some(Control::Candidate(index)) = self.selected_entry(cx)
+            && let Some((name, _)) = self.candidates(cx).get(index)
+            && let Some(field) = self.fields.get_mut(Control::Member)
+            && field.text() != name
+        {
+            *field = Field::new(name);
+        }
+    }
+
     fn point_at(&mut self, mistake: Mistake) {
-        self.focus.set(mistake.field);
+        if mistake.field != Control::Member {
+            self.focus.set(mistake.field);
+        }
         self.fields.show(mistake);
     }
 
@@ -217,7 +234,17 @@ fn refusal(cx: &Context) -> Option<String> {
 impl Form for Edit {
     type Id = Control;
 
-    fn controls(&self, _: &Context) -> Controls<Control> {
+    fn controls(&self, cx: &Context) -> Controls<Control> {
+        if self.fields.kind == EditKind::RemoveMember {
+            // The list appears only once the file has been read.
+            let mut controls =
+                if self.file.is_some() { Controls::new() } else { Controls::new().stepwise() };
+            for (index, (name, remark)) in self.candidates(cx).into_iter().enumerate() {
+                controls = controls.entry(Control::Candidate(index), name, remark);
+            }
+            return controls.button(Control::Plan, "See the plan").back();
+        }
+
         let ids = self.fields.iter().map(|(id, _)| *id);
         let controls = if self.fields.kind.asks_for_machine() {
             Controls::new().field_row(ids)
@@ -235,6 +262,11 @@ impl Form for Edit {
         self.fields.get_mut(*id)
     }
 
+    fn on_select(&mut self, cx: &mut Context, _: &Control) -> Vec<Effect> {
+        self.take_selection(cx);
+        Vec::new()
+    }
+
     fn on_edit(&mut self, cx: &mut Context, _: &Control) -> Vec<Effect> {
         if let Some(file) = &self.file {
             self.error = None;
@@ -246,12 +278,6 @@ impl Form for Edit {
     fn commit(&mut self, cx: &mut Context, id: &Control) -> Result<Vec<Effect>, String> {
         self.fields.split_setting();
         self.fields.complete_setting();
-        if let Some(file) = &self.file
-            && let Some(field) = self.fields.get_mut(Control::Member)
-            && let Ok(name) = proposal::full_name(field.text(), cx, file)
-        {
-            field.set(&name);
-        }
 
         // An empty field is a mistake only once the user asks for the plan.
         if !self.fields.text(*id).is_empty()
@@ -291,9 +317,15 @@ impl Page for Edit {
             _ => "",
         };
         let tab = if focused == Some(Control::Source) { "complete" } else { "field" };
+        let is_list = self.fields.kind == EditKind::RemoveMember;
         vec![
             KeyHint::new(&[Command::Enter], enter),
-            KeyHint::new(&[Command::Next], tab),
+            if is_list {
+                KeyHint::arrows_up_down("choose")
+            } else {
+                KeyHint::new(&[Command::Next], tab)
+            },
+            KeyHint::new(&[Command::Quit], "quit"),
             KeyHint::new(&[Command::Back], "back"),
         ]
     }
@@ -318,7 +350,7 @@ impl Page for Edit {
                     .push(Effect::Open(Destination::Page(self.origin.unwrap_or(PageId::Changes))));
                 effects
             }
-            Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
+            Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
             _ => Vec::new(),
         }
     }

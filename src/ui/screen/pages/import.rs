@@ -85,6 +85,9 @@ impl Import {
                 effects.extend(self.open(cx, saved.file));
             }
             ImportReport::Saved(saved) => self.show(Stage::Saved(saved)),
+            ImportReport::NeedsRepair(fault) => {
+                effects.push(Effect::Open(Destination::Commands(fault)));
+            }
             ImportReport::BadFolder(error) => self.folder.error = Some(error.to_sentence()),
             ImportReport::Failed(error) if is_asking => {
                 self.machine.error = Some(error.to_sentence());
@@ -116,7 +119,7 @@ impl Import {
         ImportJob::Discover { machine, folder }
     }
 
-    fn discover(&mut self) -> Vec<Effect> {
+    pub(crate) fn discover(&mut self) -> Vec<Effect> {
         // If the import fails, the correction belongs in this field.
         self.focus.set(Control::Machine);
         if self.machine.text().is_empty() {

@@ -6,6 +6,7 @@ mod why;
 use ratatui::buffer::Buffer;
 
 use crate::{
+    cluster::Address,
     event::words::number,
     logic::machine_list::{self, MachineList, Part},
     ui::screen::{
@@ -26,6 +27,8 @@ pub(crate) enum Id {
 #[derive(Debug, Default)]
 pub struct Nodes {
     focus: Focus<Id>,
+    /// The field with the focus was edited since it got the focus.
+    has_typed: bool,
 }
 
 impl Nodes {
@@ -136,7 +139,15 @@ impl Form for Nodes {
 
     fn commit(&mut self, cx: &mut Context, field: &Id) -> Result<Vec<Effect>, String> {
         let Id::Field(id, part) = *field else { return Ok(Vec::new()) };
+        let is_address = |row: &Row, part| row.field(part).text().parse::<Address>().is_ok();
+        let row = cx.answers.nodes.row(id);
+        let may_be_list =
+            row.is_some_and(|row| is_address(row, Part::Line) && is_address(row, Part::Name));
         nodes::accept(cx, id, part);
+        // After two addresses and Tab, a third one must not be joined to the second.
+        if may_be_list && let Some(second) = self.field(cx, &Id::Field(id, Part::Address)) {
+            second.set(&format!("{} ", second.text()));
+        }
 
         let state = &cx.answers.nodes;
         match state.row(id).and_then(|row| state.problem(row)) {
@@ -145,13 +156,22 @@ impl Form for Nodes {
         }
     }
 
+    fn is_empty_line(&self, cx: &Context, _: &Id) -> bool {
+        // Backspace that has just cleared this line must not go on into the next machine.
+        self.selected(cx).is_some_and(|(row, _)| {
+            row.id == cx.answers.nodes.last_row() && row.field(Part::Line).is_empty()
+        }) && !self.has_typed
+    }
+
     fn on_edit(&mut self, cx: &mut Context, _: &Id) -> Vec<Effect> {
         cx.answers.nodes.is_waiting = false;
+        self.has_typed = true;
         Vec::new()
     }
 
     /// A field takes its default when it gets the focus, so that no later result can change it.
     fn on_select(&mut self, cx: &mut Context, field: &Id) -> Vec<Effect> {
+        self.has_typed = false;
         keep_removed_line(cx, *field);
         let state = &mut cx.answers.nodes;
         state.is_waiting = false;

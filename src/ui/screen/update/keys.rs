@@ -5,7 +5,7 @@ use tui_input::InputRequest;
 
 use super::{on_command, pager, words};
 use crate::ui::screen::{
-    Effect, Model, dialog,
+    Effect, Exit, Model, RunCommand, dialog,
     input::{
         field::{edit_for, typed_char},
         keymap::{Command, command_for, is_kept_from_shell, is_shell_prefix},
@@ -67,6 +67,22 @@ pub(super) fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
     }
     model.notice = Some(status_line::unbound_key_message(model, None));
     Vec::new()
+}
+
+/// In a window that is too small for the page, a key can only quit. A run finishes its current change.
+pub(super) fn on_key_while_hidden(model: &Model, key: &KeyEvent) -> Vec<Effect> {
+    if !matches!(command_for(key, model.takes_letters()), Some(Command::Quit | Command::Interrupt))
+    {
+        return Vec::new();
+    }
+    let screen = model.parent.as_deref().unwrap_or(model);
+    if screen.running() && screen.replay.is_none() {
+        return vec![
+            Effect::Send(RunCommand::Stop { at_once: false }),
+            Effect::Exit(Exit::Terminated),
+        ];
+    }
+    vec![Effect::Exit(Exit::Quit)]
 }
 
 /// The keys that other programs have for a form's arrows and Enter. The help does not list them.

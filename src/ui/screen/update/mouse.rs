@@ -26,9 +26,9 @@ const DOUBLE_CLICK: Duration = Duration::from_millis(400);
 pub(super) fn toggle(model: &mut Model) {
     model.mouse.is_off = !model.mouse.is_off;
     let notice = if model.mouse.is_off {
-        "The mouse now selects text. F5 or Ctrl-O turns clicks on again."
+        "The mouse now selects and pastes text. Ctrl-O turns clicks on again."
     } else {
-        "The mouse now clicks and scrolls. F5 or Ctrl-O turns that off."
+        "The mouse now clicks and scrolls. Ctrl-O turns that off."
     };
     model.notice = Some(notice.to_owned());
 }
@@ -40,9 +40,7 @@ pub(super) fn on_event(model: &mut Model, event: MouseEvent) -> Vec<Effect> {
         MouseEventKind::ScrollUp => return on_wheel(model, Command::Up),
         MouseEventKind::ScrollDown => return on_wheel(model, Command::Down),
         MouseEventKind::Down(MouseButton::Left) => model.mouse.held_at = Some(position),
-        MouseEventKind::Down(_) if model.shell_has_focus() => {
-            model.notice = Some("To paste with the mouse, hold Shift.".to_owned());
-        }
+        MouseEventKind::Down(_) => advise_release(model, "paste"),
         MouseEventKind::Drag(MouseButton::Left) => return on_drag(model, position),
         // A click takes effect on release. If it quit on the press, the terminal would send the
         // release's escape sequence to the user's shell.
@@ -56,6 +54,12 @@ pub(super) fn on_event(model: &mut Model, event: MouseEvent) -> Vec<Effect> {
         _ => {}
     }
     Vec::new()
+}
+
+/// Shift would not do on macOS, and VS Code keeps F5 to itself.
+fn advise_release(model: &mut Model, action: &str) {
+    let keys = if model.shell_has_focus() { "F2, Ctrl-O and F2" } else { "Ctrl-O" };
+    model.notice = Some(format!("To {action} text with the mouse, press {keys} first."));
 }
 
 fn on_wheel(model: &mut Model, arrow: Command) -> Vec<Effect> {
@@ -84,8 +88,7 @@ fn on_drag(model: &mut Model, to: Position) -> Vec<Effect> {
 
     if to.y != start.y || to.x.abs_diff(start.x) > 1 {
         model.mouse.held_at = None;
-        let keys = if model.shell_has_focus() { "F2 and F5" } else { "F5 or Ctrl-O" };
-        model.notice = Some(format!("To select text, hold Shift, or press {keys} first."));
+        advise_release(model, "select");
     }
     Vec::new()
 }

@@ -3,8 +3,10 @@
 use crate::{
     event::Step,
     ui::screen::{
-        Destination, Effect, Model, PageId, folder, navigation::wizard,
-        pages::cluster::needs_repair_shell,
+        Destination, Effect, Model, PageId, folder,
+        navigation::wizard,
+        pages::{cluster::needs_repair_shell, commands::Commands},
+        widgets::scroll::Scroll,
     },
 };
 
@@ -39,6 +41,15 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
             return Vec::new();
         }
         Destination::Shell => return open_shell(model),
+        Destination::Commands(fault) => {
+            model.pages.commands = Commands::new(*fault, cx.page);
+            cx.scroll = Scroll::default();
+            PageId::Commands
+        }
+        Destination::ImportAgain => {
+            cx.page = PageId::Import;
+            return model.pages.import.discover();
+        }
         Destination::Edit(kind) => {
             model.pages.edit.begin(kind, cx.page);
             PageId::Edit

@@ -100,6 +100,9 @@ fn is_delayed(model: &Model, command: Command) -> bool {
 fn select_by_name(model: &mut Model, last: char) -> Vec<Effect> {
     let outline = model.outline();
     let named = named_choice(&model.word, &outline);
+    // The purposes are names, and Enter on one changes no machine.
+    let named =
+        named.or(model.word.find_in(outline.entries()).filter(|_| model.page == PageId::Etcd));
     if named.is_none() {
         model.notice = Some(if is_single_key(&model.word) && !outline.has_fields() {
             status_line::unbound_key_message(model, command_for_char(last))

@@ -8,7 +8,7 @@ use ratatui::{
 
 use super::{names, panel::Panel, task_words, text, theme::Theme};
 use crate::{
-    base::units,
+    base::{shell_rows, units},
     event::{
         Step, TaskOutcome,
         observation::NodeSeen,
@@ -272,7 +272,7 @@ fn command_lines(
     };
 
     let prompts = std::iter::once("$ ").chain(std::iter::repeat("  "));
-    let lines = text::wrap_command(&command, width.saturating_sub(INDENT.len() + 2));
+    let lines = shell_rows::wrap(&command, "", width.saturating_sub(INDENT.len() + 2));
     let line = |(prompt, line): (&str, String)| {
         Line::from(vec![INDENT.into(), theme.muted(prompt), Span::styled(line, theme.busy)])
     };

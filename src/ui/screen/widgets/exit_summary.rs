@@ -8,7 +8,7 @@ use crate::{
     logic::findings::FindingId,
     ui::screen::{
         Model,
-        findings::{application_problems, remedies_on_exit},
+        findings::application_problems,
         live,
         operations::{self, lab_command},
         problems,
@@ -55,13 +55,11 @@ pub fn lines(model: &Model) -> Vec<String> {
         return vec![verdict, continue_line(model)];
     }
 
-    let mut lines = if model.succeeded() {
+    if model.succeeded() {
         success_summary(model, name)
     } else {
         failure_summary(model, name, started.intent)
-    };
-    lines.extend(remedies_on_exit(model));
-    lines
+    }
 }
 
 /// The warning of a reset that could not remove `cluster.lock`.

@@ -17,8 +17,10 @@ pub(crate) fn render(
         let [before, under, after] =
             split_at_cursor(&field.display(), field.cursor(), cells.saturating_sub(1));
         let rest = cells.saturating_sub(text::width(&before) + text::width(&under));
+        // Typing replaces a default, as it does selected text.
+        let before_style = if field.is_replaceable() { theme.selected } else { style };
         return vec![
-            Span::styled(before, style),
+            Span::styled(before, before_style),
             Span::styled(under, theme.plain.reversed()),
             Span::styled(text::pad_to_width(&after, rest), style),
         ];

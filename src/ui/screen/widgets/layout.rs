@@ -117,9 +117,17 @@ pub(crate) fn too_small(area: Rect) -> bool {
     area.width < MIN_SIZE.0 || area.height < MIN_SIZE.1
 }
 
-pub(crate) fn too_small_message(area: Rect) -> String {
+pub(crate) fn too_small_message(area: Rect, quit_key: &str) -> String {
     let (width, height) = MIN_SIZE;
-    format!("quorate needs {width}×{height}; this window is {}×{}.", area.width, area.height)
+    let change = match (area.width < width, area.height < height) {
+        (true, true) => "larger",
+        (true, false) => "wider",
+        (false, _) => "taller",
+    };
+    format!(
+        "quorate needs {width}×{height}; this window is {}×{}. Make the window {change}, or press {quit_key} to quit.",
+        area.width, area.height
+    )
 }
 
 #[cfg(test)]

@@ -96,6 +96,13 @@ impl Panel {
         RowWriter::new(Self::inner(area), buf)
     }
 
+    /// Draws only the upper and the lower edge, and returns the rows between them.
+    pub(crate) fn draw_open(self, theme: &Theme, area: Rect, buf: &mut Buffer) -> Rect {
+        self.draw(theme, area, buf);
+        remove_sides(area, buf);
+        area.inner(Margin::new(0, FRAME_ROWS / 2))
+    }
+
     /// Draws the panel around the writer's next `rows` rows of content.
     pub(crate) fn around<'w>(
         self,
@@ -150,6 +157,17 @@ impl Panel {
         }
         line.push_span(" ");
         line
+    }
+}
+
+/// Erases the sides of the panels that are as wide as `area`. The mouse would copy them with the text.
+pub(crate) fn remove_sides(area: Rect, buf: &mut Buffer) {
+    let sides = [area.columns().next(), area.columns().next_back()];
+    for position in sides.into_iter().flatten().flat_map(Rect::positions) {
+        if let Some(cell) = buf.cell_mut(position).filter(|cell| "│╭╮╰╯".contains(cell.symbol()))
+        {
+            cell.reset();
+        }
     }
 }
 

@@ -56,6 +56,10 @@ impl Scroll {
         *self.offset.get_mut() = self.offset().saturating_sub(rows);
     }
 
+    pub(crate) fn jump_to(&self, row: usize) {
+        self.offset.set(row);
+    }
+
     pub(crate) fn is_scrolled(&self) -> bool {
         self.offset() > 0
     }

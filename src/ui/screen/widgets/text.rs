@@ -109,27 +109,6 @@ pub(crate) fn wrap_code(line: &str, cells: usize) -> Vec<String> {
     lines
 }
 
-/// Wraps a shell command to a width of `cells`. Each line but the last ends with a backslash, so
-/// that typing the lines as they are shown runs the command.
-pub(crate) fn wrap_command(command: &str, cells: usize) -> Vec<String> {
-    let mut lines = Vec::new();
-    let mut remaining = command.to_owned();
-    while width(&remaining) > cells {
-        // A space before the backslash takes a cell, too.
-        let offset = |cells| break_offset(&remaining, cells, 0);
-        let fits = |end: &usize| remaining.get(..*end).is_some_and(|line| width(line) < cells);
-        let end = offset(cells.saturating_sub(1))
-            .filter(fits)
-            .or_else(|| offset(cells.saturating_sub(2)));
-        let Some(end) = end.filter(|end| *end > 0) else { break };
-
-        let rest = remaining.split_off(end);
-        lines.push(std::mem::replace(&mut remaining, rest) + "\\");
-    }
-    lines.push(remaining);
-    lines
-}
-
 /// The byte offset at which to break `line`: after a space or comma, else after `=`, else at the
 /// width limit.
 fn break_offset(line: &str, cells: usize, min_offset: usize) -> Option<usize> {
@@ -165,17 +144,6 @@ pub(crate) fn bytes_of(size: u64, limit: Option<u64>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_wrapped_command_fits_and_is_the_same_command_to_a_shell() {
-        let command =
-            r#"sed -i "s/__IP__/198.18.30.32/; s/a b/c/" --list a=https://x:1,b=https://y:2"#;
-        for cells in 3..80 {
-            let lines = wrap_command(command, cells);
-            assert!(lines.iter().all(|line| width(line) <= cells), "{cells}: {lines:?}");
-            assert_eq!(shlex::split(&lines.join("\n")), shlex::split(command), "{lines:?}");
-        }
-    }
 
     #[test]
     fn text_is_cut_between_characters_and_never_too_wide() {

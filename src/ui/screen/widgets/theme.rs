@@ -33,8 +33,8 @@ pub(crate) struct Theme {
 }
 
 impl Theme {
-    /// Uses the terminal's own 16 colors on its own background: readable on light, dark and
-    /// solarized themes, and over SSH. Without color, dim, bold and reverse remain.
+    /// A terminal and an export each choose their own shades for these colors. Without color, dim, bold
+    /// and reverse remain.
     pub(crate) fn new(color: bool) -> Self {
         // Unlike unstyled text, plain text stays bright in a panel's dim edge.
         let plain = Style::new().remove_modifier(Modifier::DIM);
@@ -44,7 +44,7 @@ impl Theme {
             dim: Style::new().add_modifier(Modifier::DIM),
             strong: Style::new().add_modifier(Modifier::BOLD),
             accent: fg(Color::Cyan).add_modifier(Modifier::BOLD),
-            selected: fg(Color::Cyan).add_modifier(Modifier::REVERSED | Modifier::BOLD),
+            selected: fg(Color::Cyan).add_modifier(Modifier::REVERSED),
             busy: fg(Color::Cyan),
             good: fg(Color::Green),
             warn: fg(Color::Yellow),
@@ -62,7 +62,8 @@ impl Theme {
 
     /// A word on a block of the role's color, such as `HEALTHY`.
     pub(crate) fn badge(&self, text: &str, role: Style) -> Span<'static> {
-        let style = role.patch(self.strong).add_modifier(Modifier::REVERSED);
+        // PuTTY would draw bold, reversed text in gray.
+        let style = role.patch(self.plain).not_bold().reversed();
         Span::styled(format!(" {text} "), style)
     }
 

@@ -33,7 +33,17 @@ impl State {
             typed.address = std::mem::take(&mut typed.name);
         }
 
-        let result = if part == Part::Line && !typed.line.is_empty() {
+        // Tab between three addresses, on the only machine's row, lists three machines.
+        let is_list = self.filled_rows().count() == 1
+            && typed.line.parse::<Address>().is_ok()
+            && typed.address.trim().contains(' ')
+            && address_list(&typed.address).is_some();
+        if is_list && let Some(row) = self.row_mut(id) {
+            row.field_mut(Part::Address).set("");
+            typed.line = format!("{} {}", typed.line, std::mem::take(&mut typed.address));
+        }
+
+        let result = if (part == Part::Line || is_list) && !typed.line.is_empty() {
             machine_list::parse(&typed.line)
                 .map_err(String::from)
                 .and_then(|list| self.insert(id, list))

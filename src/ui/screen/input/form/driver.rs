@@ -79,7 +79,8 @@ impl<F: Form> FormDriver for F {
             return Vec::new();
         }
 
-        let is_forward = matches!(command, Command::Right | Command::Down | Command::Next);
+        let is_forward = matches!(command, Command::Right | Command::Next)
+            || (command == Command::Down && outline.below_buttons.is_none());
         match (outline.focused(), command) {
             (Some(Control::Options { current, .. }), Command::Left) => {
                 return self.choose_option(cx, current.saturating_sub(1));
@@ -144,6 +145,9 @@ impl<F: Form> FormDriver for F {
         let controls = self.located(cx);
         let Some(index) = controls.outline.field else { return Vec::new() };
         let Some(id) = controls.id(Some(index)) else { return Vec::new() };
+        if edits == [InputRequest::DeletePrevChar] && self.is_empty_line(cx, &id) {
+            return self.navigate(cx, Command::Up);
+        }
         let mut effects = self.focus_at(cx, index);
 
         let Some(field) = self.field(cx, &id) else { return effects };

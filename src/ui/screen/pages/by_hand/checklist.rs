@@ -7,6 +7,7 @@ use ratatui::{
 
 use super::{ByHand, wrong_setting};
 use crate::{
+    base::shell_rows,
     event::{
         Step,
         state::{NodeState, TaskState},
@@ -170,7 +171,7 @@ fn command_rows(command: &str, theme: &Theme, width: usize) -> Vec<Line<'static>
     if BELOW_GOAL.len() + text::width(command) <= width {
         return vec![Line::from(vec![BELOW_GOAL.into(), code(command.to_owned())])];
     }
-    text::wrap_command(command, width).into_iter().map(|row| code(row).into()).collect()
+    shell_rows::wrap(command, "", width).into_iter().map(|row| code(row).into()).collect()
 }
 
 fn indented(span: &Span<'_>, width: usize) -> Vec<Line<'static>> {

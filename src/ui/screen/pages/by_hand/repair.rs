@@ -3,10 +3,13 @@
 use ratatui::text::{Line, Span};
 
 use super::ByHand;
-use crate::ui::screen::{
-    Context, findings,
-    live::{self, exercise::help, repair_shell},
-    widgets::{row_writer::RowWriter, text, theme::Theme},
+use crate::{
+    base::shell_rows,
+    ui::screen::{
+        Context, findings,
+        live::{self, exercise::help, repair_shell},
+        widgets::{row_writer::RowWriter, text, theme::Theme},
+    },
 };
 
 /// Width of a checklist item, in cells.
@@ -68,7 +71,7 @@ fn advice(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<
     let wrap = |text: &str| text::wrap(text, width, "", "");
     let help = help::for_fault(cx).map(|help| wrap(&help)).unwrap_or_default();
     let next_action = if let Some(command) = repair_shell::next_command(cx) {
-        text::wrap_command(&command, width)
+        shell_rows::wrap(&command, "", width)
     } else if repair_shell::guided_repair(cx).is_some() {
         wrap("Press F2, then g: guided mode shows each command, on the right node.")
     } else {

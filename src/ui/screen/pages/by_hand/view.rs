@@ -27,7 +27,7 @@ use crate::{
             header::cells,
             layout::Parts,
             lesson,
-            panel::{FRAME_ROWS, Panel},
+            panel::{self, FRAME_ROWS, Panel},
             prose,
             row_writer::RowWriter,
             terminal, text,
@@ -69,6 +69,9 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     draw_checklist(page, cx, theme, lines, areas.checklist, buf);
     if areas.shell.height > FRAME_ROWS {
         draw_shell(page, cx, theme, areas, buf);
+        if page.is_enlarged {
+            panel::remove_sides(areas.shell, buf);
+        }
     }
     if page.has_menu() {
         menu::draw(page, cx, theme, menu_area, buf);

@@ -7,7 +7,7 @@ use crate::{
     ui::screen::{
         Context,
         edits::{selector, unlisted_members},
-        fixes, folder,
+        findings, fixes, folder,
         live::{self, exercise::help},
     },
 };
@@ -16,6 +16,8 @@ use crate::{
 pub enum ClusterAction {
     /// Do what a finding advises.
     Fix(FixKind),
+    /// Show the steps of a repair by hand.
+    Commands,
     /// Save, rehearse or restore a backup.
     Backups,
     /// Open a shell on a member that is down.
@@ -55,6 +57,7 @@ impl ClusterAction {
             Self::Fix(kind) => {
                 fixes::find(cx, kind).map(|offer| offer.title(cx)).unwrap_or_default()
             }
+            Self::Commands => "Show the commands".to_owned(),
             Self::Backups => "Backups".to_owned(),
             Self::Shell => "Shell".to_owned(),
             Self::Help => match help::next(cx) {
@@ -92,6 +95,7 @@ impl ClusterAction {
                     .map(|offer| offer.description(cx))
                     .unwrap_or_default();
             }
+            Self::Commands => "See what to run, and on which machine. Nothing is changed.",
             Self::Backups => "Save a verified snapshot, rehearse one, or restore one.",
             Self::Shell => return format!("Open a shell on {node}, with a checklist above it."),
             Self::Help => "Get help with the exercise. The report notes it.",
@@ -131,6 +135,7 @@ impl ClusterAction {
     pub(super) fn enter_label(self) -> &'static str {
         match self {
             Self::Fix(kind) => fixes::enter_label(kind),
+            Self::Commands => "commands",
             Self::Backups => "backups",
             Self::Shell => "shell",
             Self::Help => "show it",
@@ -253,6 +258,7 @@ fn fix_choices(cx: &Context) -> FixChoices {
         let list = if offer.is_advised() { &mut choices.advised } else { &mut choices.conditional };
         list.push(ClusterAction::Fix(offer.fix.kind()));
     }
+    choices.advised.extend(findings::manual_repair(cx).map(|_| ClusterAction::Commands));
     choices
 }
 

@@ -2,7 +2,7 @@
 
 pub(super) mod view;
 
-use super::ClusterControl;
+use super::{ClusterControl, show_commands};
 use crate::{
     cluster::MemberName,
     event::{Ended, Intent, Remedy, Step, observation::NodeSeen},
@@ -32,6 +32,8 @@ pub struct FailurePanel {
 pub enum FailureAction {
     /// Do what a finding advises.
     Fix(FixKind),
+    /// Show the steps of a repair by hand.
+    Commands,
     /// Retry the failed nodes.
     Retry,
     /// Use the nth remedy offered by another node, and retry the failed one.
@@ -83,6 +85,9 @@ impl FailurePanel {
             fixes::offers(cx).into_iter().partition(precedes_retry);
 
         let mut actions: Vec<_> = first.iter().map(action).collect();
+        if self.problem(cx).is_some_and(|problem| problem.manual_repair.is_some()) {
+            actions.push(FailureAction::Commands);
+        }
         let is_running = !cx.engine_exited && cx.run.ended.is_none();
         if is_running || cx.capabilities.rerun {
             actions.push(FailureAction::Retry);
@@ -132,6 +137,9 @@ impl FailurePanel {
     pub(super) fn run(&mut self, cx: &mut Context, action: FailureAction) -> Vec<Effect> {
         match action {
             FailureAction::Fix(kind) => fixes::start(cx, kind),
+            FailureAction::Commands => {
+                show_commands(self.problem(cx).and_then(|problem| problem.manual_repair))
+            }
             FailureAction::Retry => retry(cx),
             FailureAction::Remedy(index) => self.remedy(cx, index),
             FailureAction::Shell => {
@@ -218,6 +226,7 @@ impl FailurePanel {
     fn enter_label(&self, cx: &Context, selected: Option<FailureAction>) -> &'static str {
         match &selected {
             Some(FailureAction::Fix(kind)) => fixes::enter_label(*kind),
+            Some(FailureAction::Commands) => "commands",
             Some(FailureAction::Retry) => "try again",
             Some(FailureAction::Remedy(index)) => match self.remedies(cx).get(*index) {
                 Some(Remedy::File { .. }) => "show it",

@@ -10,12 +10,16 @@ use crate::{
     },
 };
 
-/// The member table as a list. The focus enters it from below, or at a member that is down.
+/// The member table as a list. The focus enters it at either end, or at a member that is down.
 pub(super) fn member_rows(cx: &Context) -> Controls<ClusterControl> {
     let count = cx.run.nodes.len();
-    let first_stop =
-        if live::if_unhealthy(cx).is_some() { cx.node } else { count.saturating_sub(1) };
-    let controls = Controls::new().entering_at(ClusterControl::Member(first_stop));
+    let (first, last) = if live::if_unhealthy(cx).is_some() {
+        (cx.node, cx.node)
+    } else {
+        (0, count.saturating_sub(1))
+    };
+    let controls =
+        Controls::new().entering_at(ClusterControl::Member(last)).down_from_buttons(first);
     (0..count)
         .fold(controls, |controls, index| controls.entry(ClusterControl::Member(index), "", ""))
 }

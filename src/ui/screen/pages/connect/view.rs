@@ -8,11 +8,13 @@ use crate::{
         Client, Expiry,
         follow_up::FollowUp,
         outcome::{Level, Outcome},
+        settings::split_at_commands,
     },
     pki::inspect::SOON,
     ui::screen::{
         Context, applications,
         widgets::{
+            commands,
             form::FormView,
             panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
             row_writer::RowWriter,
@@ -110,15 +112,12 @@ pub(crate) fn draw_result(page: &Connect, cx: &Context, theme: &Theme, mut write
             let mut lines = marked(theme.error(), &format!("{}.", capitalize(headline)), width);
             lines.extend(prose(details, width));
             lines.extend(offer);
-            lines
+            indented(lines)
         }
     };
 
-    if lines.len() + usize::from(FRAME_ROWS) <= writer.rows_left() {
-        return panel.around(theme, &mut writer, lines.len()).lines(lines);
-    }
-
-    let mut writer = panel.fill(theme, &mut writer, 0);
+    let (area, buf) = writer.take(lines.len() + usize::from(FRAME_ROWS));
+    let mut writer = RowWriter::new(panel.draw_open(theme, area, buf), buf);
     cx.scroll.draw(&mut writer, |writer| writer.lines(lines.iter().cloned()));
     writer.overflow_hint(theme.more("PgDn"));
 }
@@ -147,10 +146,25 @@ fn outcome_lines(
     lines.extend(offer);
 
     let folder = cx.path(&outcome.connection.folder);
-    lines.extend(prose(
-        &format!("\nThe files are in this folder:\n  {folder}\n\n{}", outcome.instructions),
-        width,
-    ));
+    let parts = split_at_commands(&outcome.instructions);
+    let before = parts.as_ref().map_or(outcome.instructions.as_str(), |(before, ..)| before);
+    lines.extend(prose(&format!("\nThe files are in this folder:\n  {folder}\n\n{before}"), width));
+
+    let mut lines = indented(lines);
+    if let Some((_, line, after)) = parts {
+        let rows = commands::rows(&line, width + usize::from(FRAME_COLUMNS) - 1);
+        lines.extend(rows.into_iter().map(Line::from));
+        lines.extend((!after.is_empty()).then(Line::default));
+        lines.extend(indented(prose(after, width)));
+    }
+    lines
+}
+
+/// Only the rows of a command may begin in the window's first column.
+fn indented(mut lines: Vec<Line<'static>>) -> Vec<Line<'static>> {
+    for line in &mut lines {
+        line.spans.insert(0, "  ".into());
+    }
     lines
 }
 

@@ -34,7 +34,10 @@ pub(crate) enum Control {
     Machine,
     Name,
     Address,
+    /// Not shown: it has the name of the selected `Candidate`.
     Member,
+    /// An entry in the list of members to remove.
+    Candidate(usize),
     Version,
     #[strum(to_string = "Release from")]
     Source,

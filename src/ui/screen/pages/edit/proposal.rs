@@ -47,11 +47,7 @@ pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
              or is in the cluster file already.",
             cx.run.nodes.get(node).map_or("the member", |node| node.plan.name.as_str())
         ),
-        EditKind::RemoveMember => {
-            let listed = file.spec.cluster.members.iter().map(|member| member.name.to_string());
-            let unlisted = unlisted_names(cx, file).map(|name| name + " (not in the file)");
-            format!("The members are {}.", unlisted.chain(listed).join(", "))
-        }
+        EditKind::RemoveMember => "Its data stays on its machine.".to_owned(),
         EditKind::Upgrade => format!(
             "{}The release comes from a folder on this computer or a mirror's URL; without either, \
              from etcd's release page.",
@@ -106,9 +102,9 @@ pub(super) fn propose(
         }
         EditKind::Renew => return renew(fields.text(Control::Days)),
         EditKind::RemoveMember => {
-            let name = &full_name(fields.text(Control::Member), cx, file)?;
+            let name = fields.text(Control::Member);
             check_removal(name, cx, file).map_err(|why| Control::Member.mistake(why))?;
-            request.consents.remove.push(name.clone());
+            request.consents.remove.push(name.to_owned());
             apply(Edit::RemoveMember(name), &file.text, Control::Member)?
         }
         EditKind::Upgrade => {
@@ -204,24 +200,21 @@ pub(super) fn sentence(clause: &dyn ToString) -> String {
     if text.ends_with('?') { text } else { text + "." }
 }
 
-/// Completes the beginning of a member's name. Any other text is returned as it is.
-pub(super) fn full_name(typed: &str, cx: &Context, file: &ClusterFile) -> Result<String, Mistake> {
-    let listed = file.spec.cluster.members.iter().map(|member| member.name.to_string());
-    let names = unlisted_names(cx, file).chain(listed).unique();
-    let matches: Vec<String> = names.filter(|name| name.starts_with(typed)).collect();
-    if typed.is_empty() || matches.is_empty() || matches.iter().any(|name| name == typed) {
-        return Ok(typed.to_owned());
-    }
-    matches.into_iter().exactly_one().map_err(|_| {
-        Control::Member.mistake(format!("Several names begin with {typed}. Type more of the name."))
-    })
+/// The members that can be removed, each with a remark. Those that the file lacks come first.
+pub(super) fn candidates(cx: &Context, file: &ClusterFile) -> Vec<(String, String)> {
+    let unlisted =
+        unlisted_names(cx, file).unique().map(|name| (name, "not in the file".to_owned()));
+    let listed = file.spec.cluster.members.iter();
+    unlisted
+        .chain(listed.map(|member| (member.name.to_string(), member.address.to_string())))
+        .collect()
 }
 
 fn check_removal(name: &str, cx: &Context, file: &ClusterFile) -> Result<(), String> {
     let members = &file.spec.cluster.members;
     let is_listed = members.iter().any(|member| member.name.as_str() == name);
     match name {
-        "" => Err("Type the name of the member to remove.".to_owned()),
+        "" => Err("Choose the member to remove.".to_owned()),
         _ if is_listed && members.len() == 1 => {
             let reset = format!("quorate reset {}", cx.cluster_arg());
             Err(format!("The last member cannot be removed. `{reset}` ends the cluster."))

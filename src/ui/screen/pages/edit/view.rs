@@ -14,6 +14,7 @@ use crate::{
     cluster::url_login,
     ui::screen::{
         Context,
+        edits::EditKind,
         widgets::{
             form::FormView,
             panel::{FRAME_COLUMNS, Panel},
@@ -40,6 +41,14 @@ pub(super) fn draw(page: &Edit, cx: &Context, theme: &Theme, mut writer: RowWrit
     let write = |writer: &mut RowWriter<'_>| {
         if fields.kind.asks_for_machine() {
             draw_machine(&form, fields, theme, writer);
+        } else if fields.kind == EditKind::RemoveMember {
+            let candidates = page.candidates(cx);
+            let width =
+                candidates.iter().map(|(name, _)| text::width(name)).max().unwrap_or_default();
+            for index in 0..candidates.len() {
+                form.entry(writer, &Control::Candidate(index), width);
+            }
+            fields.iter().for_each(|(_, field)| form.error(writer, 0, field));
         } else {
             for (id, field) in fields.iter() {
                 form.field(writer, id, &id.to_string(), field);

@@ -250,6 +250,7 @@ pub(super) fn describe_action(
         FailureAction::Fix(kind) => fixes::find(cx, kind)
             .map(|offer| entry(&offer.title(cx), offer.note()))
             .unwrap_or_default(),
+        FailureAction::Commands => entry("Show the commands", "to repair it by hand"),
         FailureAction::Retry if cx.was_stopped() => entry("Continue", "from where you stopped"),
         FailureAction::Retry => entry("Try again", "once you have fixed it"),
         FailureAction::Remedy(index) => {

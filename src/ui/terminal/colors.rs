@@ -1,0 +1,78 @@
+//! Replaces the theme's named colors with shades that are readable on light and dark backgrounds.
+//!
+//! The named ones differ too much: xterm's yellow vanishes on its white, and PuTTY has gray for bold
+//! black. Asking for the background would not do, because PuTTY and GNU screen never answer.
+
+use ratatui::{
+    buffer::{Buffer, Cell},
+    style::{Color, Modifier},
+};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Depth {
+    /// xterm's 256 colors, of which only the first 16 depend on the user's palette.
+    Indexed,
+    Rgb,
+}
+
+struct Shade {
+    /// For text: as light as a contrast of 3 on a light background allows.
+    rgb: u32,
+    index: u8,
+    /// For the block behind black text.
+    block: u8,
+}
+
+const BLACK: Color = Color::Indexed(16);
+const GRAY: Color = Color::Indexed(244);
+
+fn shade(color: Color) -> Option<Shade> {
+    Some(match color {
+        Color::Cyan => Shade { rgb: 0x00_9b_a8, index: 31, block: 80 },
+        Color::Green => Shade { rgb: 0x2d_a0_42, index: 28, block: 114 },
+        Color::Yellow => Shade { rgb: 0xb5_85_00, index: 136, block: 221 },
+        Color::Red => Shade { rgb: 0xf0_50_48, index: 167, block: 210 },
+        Color::Magenta => Shade { rgb: 0xb4_6e_dc, index: 134, block: 183 },
+        _ => return None,
+    })
+}
+
+impl Depth {
+    /// `None` for the Linux console and serial terminals, which have only the named colors.
+    pub(super) fn detect(variable: impl Fn(&str) -> Option<String>) -> Option<Self> {
+        let term = variable("TERM").filter(|term| term != "linux" && !term.starts_with("vt"))?;
+        let claims_rgb =
+            variable("COLORTERM").is_some_and(|kind| kind == "truecolor" || kind == "24bit");
+        // GNU screen passes the variable on, but not the colors.
+        Some(if claims_rgb && !term.starts_with("screen") { Self::Rgb } else { Self::Indexed })
+    }
+
+    /// A shell's own colors are indexed, and so stay as they are.
+    pub fn make_readable(self, buf: &mut Buffer) {
+        for cell in &mut buf.content {
+            self.recolor(cell);
+        }
+    }
+
+    fn recolor(self, cell: &mut Cell) {
+        let is_reversed = cell.modifier.contains(Modifier::REVERSED);
+        let Some(Shade { rgb, index, block }) = shade(cell.fg) else {
+            // On a light background, several terminals draw dim text as plain black.
+            if cell.fg == Color::Reset && cell.modifier.contains(Modifier::DIM) && !is_reversed {
+                cell.set_fg(GRAY).modifier.remove(Modifier::DIM);
+            }
+            return;
+        };
+
+        // No yellow is readable enough for a warning on white, so only its sign and frame have it.
+        let is_warning = cell.fg == Color::Yellow;
+        if is_reversed || (is_warning && cell.symbol() == "!") {
+            cell.set_fg(BLACK).set_bg(Color::Indexed(block)).modifier = Modifier::empty();
+        } else if is_warning && cell.symbol().chars().all(|c| c.is_ascii() || c.is_alphabetic()) {
+            cell.fg = Color::Reset;
+        } else {
+            cell.fg = if self == Self::Rgb { Color::from_u32(rgb) } else { Color::Indexed(index) };
+            cell.modifier.remove(Modifier::DIM);
+        }
+    }
+}
