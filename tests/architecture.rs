@@ -88,7 +88,7 @@ fn the_scripts_build_with_the_same_settings() {
         text(script).split_whitespace().filter(is_setting).map(str::to_owned).collect()
     };
 
-    let of_try = settings("scripts/try");
+    let of_try = settings("scripts/lib/build.sh");
     assert!(of_try.contains("CARGO_INCREMENTAL=0"), "{of_try:?}");
     for script in ["scripts/test", "scripts/test-anywhere"] {
         assert_eq!(settings(script), of_try, "{script}");
@@ -275,6 +275,7 @@ const PORTABLE_RUSTIX: &str = "
     LOOP LocalModes Mode NOENT NONBLOCK OFlags OUT OptionalActions PEEK Pid PollFd PollFlags RDONLY
     RecvAncillaryBuffer RecvAncillaryMessage RecvFlags STOP SendAncillaryBuffer SendAncillaryMessage
     SendFlags Shutdown Signal SocketType TERM Termios Timespec WOULDBLOCK WRITE_OK access cmsg_space
+    SRCH dup2 test_kill_process
     buffer spare_capacity
     connect empty event fcntl_setfd flock from_raw_mode fs geteuid getpid getuid io ioctl_fionbio
     ioctl_fionread kill_process net open poll process recv recvmsg retry_on_intr send sendmsg

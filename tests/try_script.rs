@@ -14,7 +14,7 @@ use tempfile::TempDir;
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 /// All that the scripts may expect of macOS, besides `cat` and `uname`.
-const PROGRAMS: &str = "chmod date dirname grep id mkdir rm rmdir sed sh";
+const PROGRAMS: &str = "chmod cp date dirname grep id mkdir mv rm rmdir sed sh";
 
 /// A program's name, and the script that takes its place.
 type StandIn<'a> = (&'a str, &'a str);
@@ -262,4 +262,22 @@ fn a_clone_by_git_for_windows_has_the_same_bytes() {
 #[test]
 fn help_needs_nothing_of_the_computer() {
     assert_eq!(Computer::new("Linux", &[]).run("scripts/try --help"), (0, String::new()));
+}
+
+#[test]
+fn an_installed_quorate_is_on_the_path_replaces_the_last_one_and_needs_no_clone() {
+    let cargo = r#"echo cargo 1.999.0; mkdir -p target/debug
+        echo "echo system OpenSSL: ${OPENSSL_NO_VENDOR:-0} >&2" >target/debug/quorate"#;
+    let computer = Computer::new("Linux", &[("cargo", cargo), ("pkg-config", "[ -e ~/openssl ]")]);
+    let install =
+        "PATH=~/.cargo/bin:~/.local/bin:$PATH; scripts/install && rm -r target && quorate";
+    computer.write(".cargo/bin/rustup", "");
+    assert_eq!(computer.run(install), (0, "system OpenSSL: 0\n".to_owned()));
+
+    computer.write("openssl", "");
+    computer.write(".local/bin/other", "");
+    assert_eq!(computer.run(install), (0, "system OpenSSL: 1\n".to_owned()));
+
+    assert!(computer.run("scripts/install ~/elsewhere >&2").1.contains("not on your PATH"));
+    assert_eq!(computer.run("scripts/install ~/openssl/bin").0, 2);
 }

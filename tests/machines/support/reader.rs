@@ -77,6 +77,10 @@ impl Reader {
         let built = format!("exec '{}' \"$@\"", program().display());
 
         write_script(&self.path("scripts/try"), &try_script);
+        let install = root().join("scripts/install");
+        let install =
+            format!("CARGO_TARGET_DIR=$HOME/build exec '{}' installed", install.display());
+        write_script(&self.path("scripts/install"), &install);
         write_script(&self.path("bin/cargo"), "echo cargo 1.999.0");
         write_script(&self.path("build/debug/quorate"), &built);
     }

@@ -54,12 +54,15 @@ fn has_shown(reader: &Reader, texts: &[&str]) -> bool {
 /// Runs `scripts/try` without pressing a key.
 fn watch_the_sample(reader: &mut Reader, lab: &Lab) {
     reader.provide_try_script(lab);
-    reader.run(2);
+    reader.run(1);
 
     assert!(has_shown(reader, &["running", "╭ ✓ Certs", "╭ ✓ Install"]));
     let terminal = reader.session.text();
     assert_eq!(terminal.matches(" started ").count(), 5, "{terminal}");
     assert!(terminal.contains("practice is healthy"), "{terminal}");
+
+    reader.run(1);
+    assert!(reader.path("installed/quorate").exists());
 }
 
 pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
