@@ -115,7 +115,7 @@ pub(super) fn archive(
         loop {
             match result.recv_timeout(PROGRESS_INTERVAL) {
                 Err(RecvTimeoutError::Timeout) => {
-                    on_progress(RECEIVED_BYTES.load(Ordering::Relaxed))
+                    on_progress(RECEIVED_BYTES.load(Ordering::Relaxed));
                 }
                 ended => return ended.map_err(|error| error.to_string())?,
             }

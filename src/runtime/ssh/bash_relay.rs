@@ -78,7 +78,7 @@ impl Relay {
                     return Err(HostError::Lost { reason: error.to_string() });
                 }
                 Err(_) if since.elapsed() < timeout => {
-                    self.channel.session.wait(since + timeout)?
+                    self.channel.session.wait(since + timeout)?;
                 }
                 Err(_) => break format!("no answer within {} ms", timeout.as_millis()),
             }

@@ -279,7 +279,9 @@ impl SshRoute<'_> {
         let (auth_method, needs) = authenticator.run()?;
         session.finish_login(needs == Needs::User)?;
         // A jump host may carry a shell, and behind one or a proxy, TCP cannot notice an outage.
-        if needs == Needs::User || depth > 0 || address.is_none() {
+        if depth > 0 {
+            session.keep_for_shell();
+        } else if needs == Needs::User || address.is_none() {
             session.keep();
         }
         let user = settings.user.clone();

@@ -200,7 +200,11 @@ impl Slot {
         match result {
             Ok(login) => {
                 self.needs = Some(login.needs);
-                self.open.retain(|open| open.session.overdue() < Some(OUTAGE_PATIENCE));
+                for silent in
+                    self.open.extract_if(.., |open| open.session.overdue() >= Some(OUTAGE_PATIENCE))
+                {
+                    silent.session.give_way();
+                }
                 self.open.push(login.clone());
                 if let Some(history) = history {
                     history.record_success(login.needs, attendance == Attendance::Background);

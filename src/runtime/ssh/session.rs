@@ -109,6 +109,19 @@ impl SshSession {
         self.connection.socket.outlast_outages();
     }
 
+    /// Keeps it even after a newer login to the same server.
+    pub(super) fn keep_for_shell(&self) {
+        self.keep();
+        self.connection.lock().may_carry_shell = true;
+    }
+
+    /// Ends a silent connection that a newer one has replaced. An idle user would hold it for good.
+    pub(super) fn give_way(&self) {
+        if !self.connection.lock().may_carry_shell {
+            self.connection.socket.hang_up();
+        }
+    }
+
     pub(super) fn is_kept(&self) -> bool {
         self.connection.lock().is_kept
     }

@@ -81,7 +81,7 @@ impl SshHost {
         let sudo = if needs_sudo { Some(SudoPromptFilter::new()?) } else { None };
 
         let mut channel = self.channels.command_channel()?;
-        channel.session.keep();
+        channel.session.keep_for_shell();
         // As in ssh, a server may refuse the variable. The user's own locale may not exist there.
         drop(channel.request(REQUEST_TIMEOUT, |channel| channel.setenv("LANG", "C.UTF-8")));
         let cells = Some((u32::from(size.cols), u32::from(size.rows), 0, 0));

@@ -138,7 +138,9 @@ fn watch_page<'a>(cluster: &Scenario<'a>, mut route: Route<'a>, node: &'a str, m
     drop(outage);
     page.wait_longer(" HEALTHY ", RECOVERY_FACTOR);
     assert_eq!(healthy_members(cluster.lab(), node), 3);
-    wait_within(Duration::from_mins(1), "as many connections as before", || {
+    // A tunnel that was given up can still connect, and then lasts for sshd's `LoginGraceTime`.
+    let minutes = if route.has_jump_host { 3 } else { 1 };
+    wait_within(Duration::from_mins(minutes), "as many connections as before", || {
         page.read(Duration::from_secs(1));
         route.connections() == connections
     });

@@ -20,7 +20,7 @@ const CODES: [&str; 4] = ["755224", "287082", "359152", "969429"];
 
 pub(super) struct Route<'a> {
     lab: &'a Lab,
-    has_jump_host: bool,
+    pub(super) has_jump_host: bool,
     used_codes: usize,
 }
 

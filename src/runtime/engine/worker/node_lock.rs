@@ -6,6 +6,11 @@ use std::{
     time::{Duration, Instant},
 };
 
+use rustix::{
+    io::Errno,
+    process::{Pid, test_kill_process},
+};
+
 use super::{Worker, not_connected};
 use crate::{
     base::units::{TimeStyle, utc_time},
@@ -24,6 +29,8 @@ use crate::{
 const EARLIER_RUN_TIMEOUT: Duration = Duration::from_secs(30);
 /// An interrupted run may have left apt running, which can take this long.
 const INTERRUPTED_RUN_TIMEOUT: Duration = Duration::from_mins(10);
+/// A node that has missed the end of a run, in an outage, gives up its lock within this time.
+const ENDED_RUN_TIMEOUT: Duration = Duration::from_secs(90);
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) struct LockState {
@@ -54,9 +61,16 @@ fn identity(config: &RunConfig) -> NodeLock {
     NodeLock { run, user: user.unwrap_or_default(), host, cluster: config.cluster.name.clone() }
 }
 
+/// Whether the process of a run on this computer is gone.
+fn has_ended(run: &NodeLock) -> bool {
+    let pid = run.run.split('-').nth(1).and_then(|pid| Pid::from_raw(pid.parse().ok()?));
+    pid.is_some_and(|pid| test_kill_process(pid) == Err(Errno::SRCH))
+}
+
 fn timeout_for(lock: &NodeLock, holder: &Holder) -> Duration {
     match holder {
         Holder { disconnected: true, .. } => INTERRUPTED_RUN_TIMEOUT,
+        Holder { owner, .. } if owner.host == lock.host && has_ended(owner) => ENDED_RUN_TIMEOUT,
         Holder { owner, .. } if lock.run < owner.run => EARLIER_RUN_TIMEOUT,
         Holder { .. } => LOCK_TIMEOUT,
     }

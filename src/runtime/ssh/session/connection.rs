@@ -57,6 +57,8 @@ pub(super) struct State {
     pub is_retired: bool,
     /// Another login would take a code or a touch from the user.
     pub is_costly: bool,
+    /// It has had a shell, or leads to a jump host.
+    pub may_carry_shell: bool,
     /// The connection stays open through an outage, so `silence` has to notice one instead of TCP.
     pub is_kept: bool,
     pub silence: Silence,

@@ -14,6 +14,8 @@ const OVERLAY_INTERVAL: Duration = Duration::from_secs(1);
 const PANEL_INTERVAL: Duration = Duration::from_secs(3);
 /// The pause after a failed login, which a server may count toward a ban.
 const RETRY_INTERVAL: Duration = Duration::from_mins(1);
+/// After an outage, reading resumes as soon as the member answers a poll.
+const QUICK_RETRIES: usize = 2;
 /// The smallest window with a journal panel, in rows.
 const MIN_ROWS_FOR_PANEL: u16 = 32;
 
@@ -24,6 +26,8 @@ pub struct State {
     tail: Option<Result<JournalTail, JobError>>,
     read_at: Duration,
     is_pending: bool,
+    /// How many reads have failed since the one that gave `tail`.
+    failures: usize,
 }
 
 /// Whether `l` shows etcd's journal on this page. Elsewhere, it shows quorate's output.
@@ -54,7 +58,10 @@ pub(super) fn time_until_read(cx: &Context) -> Option<Duration> {
 
     // New entries would move the lines that the user has scrolled to.
     let is_scrolled = cx.overlay.is_some() && cx.scroll.is_scrolled() && state.tail.is_some();
-    let interval = if matches!(state.tail, Some(Err(_))) { RETRY_INTERVAL } else { interval };
+    let is_up = super::member(cx, node.as_str()).is_some_and(|member| member.response.is_ok());
+    let allowed = if is_up { QUICK_RETRIES } else { 0 };
+    let has_failed = matches!(state.tail, Some(Err(_))) || state.failures > allowed;
+    let interval = if has_failed { RETRY_INTERVAL } else { interval };
     (!state.is_pending && !is_scrolled).then(|| (state.read_at + interval).saturating_sub(cx.now))
 }
 
@@ -81,10 +88,19 @@ pub(crate) fn on_read(
 ) {
     let state = &mut cx.live.journal;
     if state.node.as_ref() == Some(node) {
-        state.tail = tail.transpose().or(state.tail.take());
+        if tail.is_err() && matches!(state.tail, Some(Ok(_))) {
+            state.failures += 1;
+        } else {
+            state.failures = 0;
+            state.tail = tail.transpose().or(state.tail.take());
+        }
         state.read_at = cx.now;
         state.is_pending = false;
     }
+}
+
+pub fn is_stale(cx: &Context) -> bool {
+    cx.live.journal.failures > 0
 }
 
 /// The selected node's journal; `None` until it has been read.

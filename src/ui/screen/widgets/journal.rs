@@ -52,6 +52,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 
 fn summary(cx: &Context, is_overlay: bool) -> &'static str {
     match journal::tail(cx) {
+        Some(Ok(_)) if journal::is_stale(cx) => "no answer; quorate keeps trying",
         Some(Ok(_)) if is_overlay && cx.scroll.is_scrolled() => "paused while you scroll",
         Some(Ok(_)) if is_overlay => "following",
         Some(Ok(_)) => "following · l shows all",
