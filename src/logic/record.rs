@@ -150,7 +150,13 @@ pub enum Detail {
         /// `None` once the recording ends, and in older logs.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         purpose: Option<ShellPurpose>,
+        /// An editor or a pager runs.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        is_full_screen: bool,
     },
+    /// With [`RunEvent::Looked`]: a setup's chapters follow the views. Logs up to version 0.7 lack
+    /// this, and keep the chapters that their captions were written for.
+    ChapterView,
     /// Right after the start of a log, if the wizard has led to it.
     Wizard(WizardAnswers),
     /// With [`RunEvent::StopAsked`], if stopping right away would harm the cluster.

@@ -107,6 +107,7 @@ pub struct RunView {
     pub shell_screen: Option<(MemberName, Vec<String>)>,
     /// Set while a shell is being recorded, except in older logs.
     pub shell_purpose: Option<ShellPurpose>,
+    pub shell_is_full_screen: bool,
     /// The wizard's page and answers; set only while they are the latest record.
     pub wizard: Option<WizardAnswers>,
     /// The version that each member ran at its latest survey, by name.
@@ -307,7 +308,8 @@ impl RunView {
                 }
                 self.guidance.set_pause(pause.as_ref());
             }
-            Detail::ShellScreen { node, rows, purpose } => {
+            Detail::ShellScreen { node, rows, purpose, is_full_screen } => {
+                self.shell_is_full_screen = *is_full_screen;
                 self.shell_purpose.clone_from(purpose);
                 self.shell_screen = Some((node.clone(), rows.clone()));
             }
@@ -328,6 +330,7 @@ impl RunView {
             Detail::SetupScripts { tasks } => self.setup_scripts.clone_from(tasks),
             Detail::Following => self.is_followed = true,
             Detail::OpenSteps { node, steps } => self.credits.set_open_steps(node, steps),
+            Detail::ChapterView => {}
             Detail::NoCluster => self.tracker.set_unformed(),
             Detail::DataEqual => self.has_proved_data_equal = true,
             Detail::FinishingFirst => self.is_finishing_first = true,

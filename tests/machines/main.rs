@@ -212,10 +212,12 @@ mod tui {
     pub(crate) mod faults;
     pub(crate) mod guided;
     pub(crate) mod handout;
+    mod lab_recording;
     pub(crate) mod lab_student;
     pub(crate) mod operator;
     pub(crate) mod other_ways;
     pub(crate) mod own_certificates;
+    mod planted;
     pub(crate) mod replay;
     pub(crate) mod review;
     pub(crate) mod student;

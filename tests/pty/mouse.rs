@@ -49,7 +49,7 @@ fn a_variable_and_a_key_turn_the_mouse_off() {
         session.press(F5);
         session.wait_for_raw(report, 1);
     }
-    session.wait_for("The mouse now selects text.");
+    session.wait_for("The mouse now selects and pastes text.");
 }
 
 #[test]

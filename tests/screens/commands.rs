@@ -145,8 +145,7 @@ fn sh_reads_the_same_words_from_the_screen_as_from_each_remedy() {
     assert!(remedies.len() > 30, "{remedies:?}");
     let mut runner = TestRunner::deterministic();
     let (words, command_lines) = (word().boxed(), command_line().boxed());
-    let mut model = Model::default();
-    model.page = PageId::Commands;
+    let mut model = page();
 
     for (name, placeholders) in remedies {
         let (mut originals, mut copies) = (Vec::new(), Vec::new());

@@ -62,6 +62,17 @@ fn all_text_has_enough_contrast_on_light_and_dark_backgrounds() {
     let mut faults = BTreeSet::new();
     for model in all_pages().flat_map(page_states) {
         let drawn = draw(&model, 120, 40).backend().buffer().clone();
+        let mut rounded = drawn.clone();
+        Depth::Rounded.make_readable(&mut rounded);
+        for (drawn, shown) in drawn.content.iter().zip(&rounded.content) {
+            let is_letter = drawn.symbol().contains(char::is_alphanumeric)
+                && !matches!(drawn.fg, Color::Indexed(_));
+            assert!(
+                !is_letter || shown.fg == Color::Reset || shown.bg != Color::Reset,
+                "in GNU screen: {shown:?}"
+            );
+        }
+
         for depth in [Depth::Indexed, Depth::Rgb] {
             let mut shown = drawn.clone();
             depth.make_readable(&mut shown);

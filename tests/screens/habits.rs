@@ -481,3 +481,12 @@ fn a_removed_machine_can_be_restored() {
     update(&mut model, ctrl('y'));
     assert_eq!(entered(&mut model), ["192.0.2.1", "192.0.2.2"]);
 }
+
+#[test]
+fn down_enters_the_member_table_at_its_first_row() {
+    let mut model = model_at(HEALTHY, u64::MAX);
+    for node in 0..3 {
+        key(&mut model, KeyCode::Down);
+        assert_eq!(model.node, node);
+    }
+}

@@ -319,10 +319,10 @@ fn the_page_keys_the_wheel_and_a_larger_shell_bring_earlier_output_back() {
 fn an_editor_or_a_pager_gets_the_room_and_the_page_keys() {
     for (start, end) in [("\x1b[?1049h", "\x1b[?1049l"), ("\x1b[?1hlines 1-13", "\x1b[?1l")] {
         let mut model = in_shell();
-        assert!(matches!(
-            print(&mut model, 1, start)[..],
-            [Effect::ResizeShell { rows: 17, columns: 74, .. }]
-        ));
+        let mut effects = print(&mut model, 1, start);
+        let after_a_pause = Msg::Tick(model.now + std::time::Duration::from_millis(200));
+        effects.extend(send(&mut model, after_a_pause));
+        assert!(matches!(effects[..], [Effect::ResizeShell { rows: 17, columns: 74, .. }]));
         assert_eq!(input(&press(&mut model, KeyCode::PageUp), 1), Some(&b"\x1b[5~"[..]));
         assert!(matches!(print(&mut model, 1, end)[..], [Effect::ResizeShell { rows: 14, .. }]));
     }

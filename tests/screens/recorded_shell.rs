@@ -6,7 +6,7 @@ use crossterm::event::KeyCode;
 use quorate::{
     logic::record::Record,
     ui::{
-        export::frames::{RenderOptions, render_still},
+        export::frames::{RenderOptions, lacks_shells, render_frames, render_still},
         screen::{
             Effect, Model, Msg, PageId, RunCommand, RunMode, pages::guided::GuidedChoice, update,
         },
@@ -83,6 +83,19 @@ fn a_shell_is_recorded_only_on_request_and_never_on_real_machines() {
         let log = log_of(mode, keys);
         assert!(!serde_json::to_string(&log).expect("a log").contains("cat key"), "{keys:?}");
         assert!(replayed(&log).contains("This shell was not recorded."), "{keys:?}");
+    }
+}
+
+#[test]
+fn an_export_leaves_out_a_shell_that_was_not_recorded() {
+    for (keys, is_shown) in [(&[][..], false), (&[KeyCode::Char('o')], true)] {
+        let log = log_of(RunMode::Practice, keys);
+        let mut text = String::new();
+        let Ok(()) = render_frames(&log, &[], &RenderOptions::default(), |frame| {
+            text.extend(frame.buffer.content.iter().map(ratatui::buffer::Cell::symbol));
+            Ok::<(), std::convert::Infallible>(())
+        });
+        assert_eq!((text.contains("root@icc-etcd-1"), lacks_shells(&log)), (is_shown, !is_shown));
     }
 }
 

@@ -17,7 +17,10 @@ fn unmarked_run() -> Vec<Record> {
 
 fn stop_ms(records: &[Record], key: &str) -> u64 {
     let chapters = chapters(records);
-    let (_, span) = spans(&chapters).find(|(chapter, _)| chapter.key == key).expect(key);
+    // The demo has these first in a shell, and then on the progress page.
+    let index = usize::from(["certificates", "install"].contains(&key));
+    let (_, span) =
+        spans(&chapters).filter(|(chapter, _)| chapter.key == key).nth(index).expect(key);
     span.end - 1
 }
 
@@ -45,7 +48,7 @@ fn the_picture_of_a_step_is_its_stop() {
     let records = unmarked_run();
     let chapters = chapters(&records);
     let moments = Moments { logged: &chapters, shown: &chapters, end_ms: u64::MAX };
-    assert_eq!(moments.shown_ms("install"), Ok(stop_ms(&records, "install")));
+    assert_eq!(moments.shown_ms("install#2"), Ok(stop_ms(&records, "install")));
 }
 
 #[test]

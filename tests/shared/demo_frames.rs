@@ -4,7 +4,7 @@ use quorate::runtime::history::narration::Narration;
 
 /// Each chapter's title, and texts of which each of its frames has at least one.
 const EVIDENCE: &[(&str, &[&str])] = &[
-    ("quorate", &["╭ Install"]),
+    ("quorate", &["╭ Start"]),
     ("Which machines?", &["✓ Debian 12"]),
     ("What is it for?", &["Used for"]),
     ("The plan", &["in six steps"]),
@@ -35,6 +35,8 @@ pub(crate) fn narration() -> Narration {
 #[track_caller]
 pub(crate) fn assert_presentable(frames: &[Vec<String>]) {
     assert!((55..=75).contains(&frames.len()), "the demo takes {} s", frames.len());
+    let poster = frames[0].join("\n");
+    assert!(!poster.contains(".sh") && poster.matches("… starting").count() == 5, "{poster}");
     let (narration, mut titles) = (narration(), Vec::new());
     for (second, rows) in frames.iter().enumerate() {
         let (screen, page, footer) = (rows.join("\n"), rows[..21].join("\n"), rows[21..].concat());

@@ -35,7 +35,7 @@ use crate::{
     },
     ui::export::{
         anonymous, cast,
-        frames::{RenderOptions, render_frames, render_picture},
+        frames::{RenderOptions, lacks_shells, render_frames, render_picture},
         gif, html, png,
         raster::Image,
         start_event, svg, title, transcript,
@@ -145,6 +145,15 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
     if kind != Format::Captions {
         let mut excerpt = args.bounds.excerpt(&args.log, args.captions.as_deref())?;
         let is_animated = matches!(kind, Format::Gif | Format::Mp4 | Format::Html) || args.animate;
+        if (is_animated || kind == Format::Cast) && lacks_shells(&run.events) {
+            let advice = "To record one in a lab, press F2 and then o.";
+            print_note(
+                global,
+                &format!(
+                    "quorate: the shells were not recorded, so their time is left out. {advice}"
+                ),
+            )?;
+        }
         if is_animated {
             excerpt.narration.set_default_poster(run.log.chapters());
         }

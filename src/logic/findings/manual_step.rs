@@ -1,8 +1,13 @@
 //! A remedy that the user carries out by hand, as a list of steps.
 
 use serde::Deserialize;
+use textwrap::{Options, WordSplitter::NoHyphenation};
 
 use super::{Diagnosis, Placeholder, Wording, pattern, placeholder};
+use crate::base::shell_rows;
+
+/// The room for the pointer and a step's number.
+const INDENT: &str = "      ";
 
 /// In the catalog, each text may have the remedy's `{placeholders}`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -17,6 +22,45 @@ pub struct ManualStep {
     /// Sentences to read first; often empty.
     #[serde(default)]
     pub caution: String,
+}
+
+impl ManualStep {
+    /// The rows above the heading, the heading's, and those below it. They have to be printed from
+    /// the window's first column.
+    pub fn rows(&self, index: usize, pointer: char, width: usize) -> [Vec<String>; 3] {
+        let paragraph = |text: &str, first, next| {
+            let options = Options::new(width)
+                .initial_indent(first)
+                .subsequent_indent(next)
+                .word_splitter(NoHyphenation);
+            textwrap::wrap(text, options)
+                .into_iter()
+                .map(String::from)
+                .chain([String::new()])
+                .collect()
+        };
+        let lead = format!(" {pointer} {:<3}", index + 1);
+        [
+            if self.caution.is_empty() {
+                Vec::new()
+            } else {
+                paragraph(&self.caution, "   ", "   ")
+            },
+            paragraph(&format!("{}: {}", self.place, self.purpose), &lead, INDENT),
+            Self::command_rows(&self.commands, width),
+        ]
+    }
+
+    pub fn command_rows(commands: &str, width: usize) -> Vec<String> {
+        shell_rows::wrap(commands, INDENT, width)
+    }
+
+    /// All steps, for a terminal without the screen.
+    pub fn plain_rows(steps: &[Self], width: usize) -> Vec<String> {
+        let rows =
+            steps.iter().enumerate().map(|(index, step)| step.rows(index, ' ', width).concat());
+        rows.collect::<Vec<_>>().join(&String::new())
+    }
 }
 
 impl Diagnosis {

@@ -101,6 +101,8 @@ impl ShellContext<'_> {
 
     fn apt_mistake(&self, line: &str) -> Option<ShellMistake> {
         let error = line.strip_prefix("E: ").or_else(|| line.strip_prefix("Error: "))?.trim_end();
+        let is_right_name =
+            self.is_lab && (error.ends_with(" etcd-server") || error.ends_with(" etcd-client"));
         let is_gone = error.contains(" 404 ") || error.contains("File not found");
 
         let mistake = if error.contains("lock file") && error.contains("Permission denied") {
@@ -109,7 +111,7 @@ impl ShellContext<'_> {
             let mistake = self.mistake(Key::PACKAGE_LISTS_STALE, values!());
             return Some(mistake.corrected_by(Correction::UpdateAndInstall));
         } else if error.starts_with("Unable to locate package")
-            && self.lacks == Some(Prerequisite::PackageLists)
+            && (self.lacks == Some(Prerequisite::PackageLists) || is_right_name)
         {
             self.mistake(Key::PACKAGE_LISTS, values!())
         } else if error == "Unable to locate package etcd"

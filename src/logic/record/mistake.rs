@@ -18,6 +18,25 @@ pub struct Mistake {
     /// The handout has this mistake, so it does not count. Up to version 0.6, all counted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_in_handout: bool,
+    /// What else the same edit has made wrong. A later visit can find one of these first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_reasons: Vec<String>,
+    /// Wrong settings lead to this, so it counts only if no check has caught those.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_symptom: bool,
+}
+
+impl Mistake {
+    pub fn new(node: MemberName, work: Work, reason: String) -> Self {
+        Self {
+            node,
+            work,
+            reason,
+            is_in_handout: false,
+            other_reasons: Vec::new(),
+            is_symptom: false,
+        }
+    }
 }
 
 /// What the user was doing.

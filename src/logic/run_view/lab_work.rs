@@ -35,6 +35,8 @@ pub struct LabWork {
     /// The first answer to the question before each step of the setup, by step and question.
     pub first_answers: BTreeMap<(Step, String), String>,
     pub has_drilled: bool,
+    /// The node whose shell was on the screen last.
+    pub last_node: Option<MemberName>,
     /// Whether checklists hide their commands; `None` if the user has never chosen.
     pub hides_commands: Option<bool>,
     /// The steps of the setup that are done, by the user or by quorate.
@@ -155,6 +157,8 @@ impl LabWork {
         let actions = run.exercise_events.iter().map(|(_, event)| &event.action);
         let in_exercises = actions.filter(|action| matches!(action, ExerciseAction::Helped { .. }));
         self.help_uses += run.help_uses().len() + in_exercises.count();
+        let last_view = run.looked.as_ref().filter(|view| view.by_hand);
+        self.last_node = last_view.map(|view| view.node.clone()).or(self.last_node);
         self.has_drilled |= run.drill_began_ms.is_some();
         self.hides_commands = run.by_hand.hides_commands.or(self.hides_commands);
 

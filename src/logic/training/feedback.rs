@@ -7,6 +7,8 @@ use itertools::Itertools;
 
 /// On a line of its own: the user did the task, and did it wrong.
 const MISTAKE: &str = "[mistake]";
+/// On a line of its own: the mistake follows from wrong settings.
+const SYMPTOM: &str = "[symptom]";
 /// Precedes a command to show instead of the task's usual one, which would no longer work.
 const COMMAND: &str = "[command] ";
 /// Precedes a warning about a solution that works, but is bad practice.
@@ -56,8 +58,9 @@ pub struct Feedback<'a>(pub &'a [String]);
 impl<'a> Feedback<'a> {
     /// The output without the tagged lines.
     pub fn lines(self) -> impl Iterator<Item = &'a str> {
-        let is_tagged =
-            |line: &str| [MISTAKE, COMMAND, RISK, NOTE, LINE].iter().any(|t| line.starts_with(t));
+        let is_tagged = |line: &str| {
+            [MISTAKE, SYMPTOM, COMMAND, RISK, NOTE, LINE].iter().any(|t| line.starts_with(t))
+        };
         self.0.iter().map(String::as_str).filter(move |line| !is_tagged(line))
     }
 
@@ -80,6 +83,10 @@ impl<'a> Feedback<'a> {
     pub fn is_wrong(self) -> bool {
         self.0.iter().any(|line| line == MISTAKE)
             || self.wrong_settings().iter().any(|setting| setting.actual.is_some())
+    }
+
+    pub fn is_symptom(self) -> bool {
+        self.0.iter().any(|line| line == SYMPTOM)
     }
 
     /// Where the file sets `key`.

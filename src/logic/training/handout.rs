@@ -1,14 +1,12 @@
 //! Tells the handout's own mistakes from the student's. Everyone who types the handout as it is
 //! written makes them, so a report does not count them.
 
-use itertools::Itertools;
-
 use super::feedback::{Feedback, WrongSetting};
 use crate::{
     cluster::MemberName,
     event::{Step, TaskId},
     logic::{
-        findings::{Diagnosis, FindingId, Key},
+        findings::{Diagnosis, FindingId, Key, Wording},
         record::mistake::{Mistake, Work},
         script::task_name,
     },
@@ -24,8 +22,20 @@ const MEMBERS: [&str; 5] = [
     "icc-etcd-5=https://141.22.30.36:2380",
 ];
 
-/// The mistake that the shell's output or etcd's journal shows.
-pub fn diagnosed_mistake(node: &MemberName, step: Step, found: &Diagnosis) -> Mistake {
+/// The error messages that prove a wrong command. Any other can come from an outage, from another
+/// node, or from a mistake that a probe finds.
+const WRONG_COMMANDS: [FindingId; 5] = [
+    FindingId::MemberNameForId,
+    FindingId::EtcdctlOtherApi,
+    FindingId::PackageUnknown,
+    FindingId::UnitMasked,
+    FindingId::UnitMissing,
+];
+/// These can be about a line that the student has added, and that no probe reads.
+const REFUSED_SETTINGS: [FindingId; 2] = [FindingId::WrongSetting, FindingId::FlagAndVariable];
+
+/// The mistake that the shell's output or etcd's journal shows, if it shows one.
+pub fn diagnosed_mistake(node: &MemberName, step: Step, found: &Diagnosis) -> Option<Mistake> {
     let ids = [
         FindingId::PackageLists,
         FindingId::PackageSplit,
@@ -43,13 +53,18 @@ pub fn diagnosed_mistake(node: &MemberName, step: Step, found: &Diagnosis) -> Mi
         Key::ENDPOINT_NOT_A_MEMBER,
     ];
 
-    Mistake {
-        node: node.clone(),
-        work: Work::Step { step, task: None },
-        reason: found.local_headline(),
-        is_in_handout: ids.into_iter().any(|id| found.id() == id)
-            || keys.into_iter().any(|key| found.key == key.as_str()),
-    }
+    let is_among = |ids: &[FindingId]| ids.iter().any(|id| found.id() == *id);
+    let is_in_handout = is_among(&ids) || keys.into_iter().any(|key| found.key == key.as_str());
+    let is_symptom = is_among(&REFUSED_SETTINGS);
+    let is_command = found.wording == Wording::Report || is_among(&WRONG_COMMANDS);
+
+    let mistake =
+        Mistake::new(node.clone(), Work::Step { step, task: None }, found.local_headline());
+    (is_in_handout || is_symptom || is_command).then_some(Mistake {
+        is_in_handout,
+        is_symptom,
+        ..mistake
+    })
 }
 
 /// The mistakes that a task's probe shows, apart from the `earlier` ones. However many lines an
@@ -60,22 +75,28 @@ pub fn probed_mistakes(
     feedback: Feedback<'_>,
     earlier: &[String],
 ) -> Vec<Mistake> {
-    // These two probes complain only about the etcd that the package has started.
+    // Apart from a symptom, these two probes complain only about the etcd that the package has started.
     let is_about_package = matches!(
         (task.step, task.name.as_str()),
         (Step::Install, task_name::HOLD_BACK) | (Step::Start, task_name::STARTED)
-    );
+    ) && !feedback.is_symptom();
     let settings = feedback.wrong_settings();
 
     // The reasons are in the order of the settings.
-    let mistakes = feedback.mistakes().into_iter().enumerate().map(|(index, reason)| Mistake {
-        node: node.clone(),
-        work: Work::Step { step: task.step, task: Some(task.name.clone()) },
-        reason,
-        is_in_handout: is_about_package || settings.get(index).is_some_and(is_copied),
-    });
-    let new = mistakes.filter(|mistake| !earlier.contains(&mistake.reason));
-    new.unique_by(|mistake| mistake.is_in_handout).collect()
+    let reasons = feedback.mistakes().into_iter().enumerate();
+    let mut mistakes: Vec<Mistake> = Vec::new();
+    for (index, reason) in reasons.filter(|(_, reason)| !earlier.contains(reason)) {
+        let is_in_handout = is_about_package || settings.get(index).is_some_and(is_copied);
+        if let Some(first) = mistakes.iter_mut().find(|first| first.is_in_handout == is_in_handout)
+        {
+            first.other_reasons.push(reason);
+        } else {
+            let work = Work::Step { step: task.step, task: Some(task.name.clone()) };
+            let mistake = Mistake::new(node.clone(), work, reason);
+            mistakes.push(Mistake { is_in_handout, is_symptom: feedback.is_symptom(), ..mistake });
+        }
+    }
+    mistakes
 }
 
 /// Whether the handout has this wrong value.
@@ -115,6 +136,19 @@ mod tests {
         let task = TaskId::new(Step::Configure, task_name::SETTINGS);
         let mistakes = probed_mistakes(&"n1".parse().unwrap(), &task, Feedback(&output), &[]);
         mistakes.iter().map(|mistake| mistake.is_in_handout).collect()
+    }
+
+    #[test]
+    fn outages_waiting_and_the_settings_of_other_nodes_are_no_mistakes() {
+        let counts = |id| {
+            let found = Diagnosis::new(id, None, Vec::new(), Wording::LogLine);
+            diagnosed_mistake(&"n1".parse().unwrap(), Step::Start, &found).is_some()
+        };
+        for id in ["peer-unreachable", "start-timeout", "no-route-to-mirror", "cluster-id-mismatch"]
+        {
+            assert!(!counts(id), "{id}");
+        }
+        assert!(counts("package-unknown"));
     }
 
     #[test]

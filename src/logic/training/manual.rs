@@ -80,6 +80,13 @@ pub fn tasks(
     }
 
     if assistance == Assistance::Lab && node.inputs.assignment.is_none() {
+        // As in the handout. After a start that waits, the user could not type the other command.
+        let position = |name| tasks.iter().position(|task| task.id.name == name);
+        if let Some((start, enable)) =
+            position(task_name::STARTED).zip(position(task_name::ENABLED))
+        {
+            tasks.swap(start, enable);
+        }
         early_start::add_check(&mut tasks, node, user);
         if let Some(drop_in) = extras.iter_mut().find(|task| task.id.name == task_name::AFTER_BOOT)
         {

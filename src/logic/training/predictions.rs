@@ -1,6 +1,6 @@
 //! The questions that a student can answer before a step, from a course's `predictions.toml`.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use serde::Deserialize;
 
@@ -23,6 +23,9 @@ pub struct Question {
     pub answers: Vec<String>,
     /// Why the cluster answers as it does; shown after a wrong prediction.
     pub reason: Option<String>,
+    /// The answers of the script which show that the question's premise did not hold, each with why.
+    #[serde(default)]
+    pub ungraded: BTreeMap<String, String>,
     pub source: Source,
 }
 

@@ -1,9 +1,13 @@
 //! Splits a run log into chapters for navigation.
 
-use std::{collections::HashSet, ops::Range};
+use std::{
+    collections::{HashMap, HashSet},
+    ops::Range,
+};
 
 use crate::{
-    event::{Ended, Intent, Observation, RunEvent, Step, drill::Drilled},
+    cluster::MemberName,
+    event::{Ended, Intent, Observation, RunEvent, Step, StepOutcome, drill::Drilled},
     logic::record::{Detail, Record, prediction::PredictionEvent, wizard::WizardPage},
 };
 
@@ -74,6 +78,24 @@ pub(super) struct ChapterBuilder {
     ticks: Vec<(u64, Step)>,
     /// The page that has replaced a result. It becomes a chapter once another follows it.
     after_result: Option<Chapter>,
+    lead: Lead,
+    /// The step of the latest chapter that has one.
+    shown_step: Option<Step>,
+    node_steps: HashMap<MemberName, Step>,
+}
+
+/// What begins the chapter of a step.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Lead {
+    /// Its first start, until the user opens a lesson or a checklist.
+    #[default]
+    Run,
+    /// Its first start, whatever the user looks at.
+    Changes,
+    /// The lesson or the checklist on the screen.
+    View,
+    /// The slowest node, after the user has left those for the progress page.
+    SlowestNode,
 }
 
 impl ChapterBuilder {
@@ -102,7 +124,49 @@ impl ChapterBuilder {
         self.judged |= matches!(event, RunEvent::Judged { .. });
         self.judged &= !matches!(event, RunEvent::Retried { .. });
 
-        self.add_chapter_for(ms, event);
+        if !self.follow_screen(ms, event, detail.as_deref()) {
+            self.add_chapter_for(ms, event);
+        }
+    }
+
+    /// A student does the steps in any order, and each one many times. Returns whether that has
+    /// dealt with the event.
+    fn follow_screen(&mut self, ms: u64, event: &RunEvent, detail: Option<&Detail>) -> bool {
+        match (event, detail) {
+            (RunEvent::Looked(view), Some(Detail::ChapterView)) if self.lead != Lead::Changes => {
+                if view.guided {
+                    self.lead = Lead::View;
+                    self.ticks.clear();
+                    self.show_step(ms, view.step);
+                } else if self.lead == Lead::View {
+                    self.lead = Lead::SlowestNode;
+                }
+            }
+            (RunEvent::StepStarted { node, step }, _) => {
+                self.node_steps.insert(node.clone(), *step);
+            }
+            (RunEvent::StepEnded { node, step, outcome, .. }, _) => {
+                let next = Step::BOOTSTRAP.into_iter().find(|next| next > step);
+                let next = next.filter(|_| *outcome != StepOutcome::Failed);
+                self.node_steps.insert(node.clone(), next.unwrap_or(*step));
+            }
+            _ => return false,
+        }
+
+        let slowest = self.node_steps.values().min().filter(|_| self.lead == Lead::SlowestNode);
+        if let Some(step) = slowest {
+            // A chapter includes its last tick.
+            let ms = ms + u64::from(matches!(event, RunEvent::StepEnded { .. }));
+            self.show_step(ms, Step::Certificates.max(*step));
+        }
+        matches!(self.lead, Lead::View | Lead::SlowestNode)
+    }
+
+    fn show_step(&mut self, ms: u64, step: Step) {
+        if self.shown_step != Some(step) {
+            self.seen_steps.remove(&step);
+            self.start_step(ms, step);
+        }
     }
 
     fn add_chapter_for(&mut self, ms: u64, event: &RunEvent) {
@@ -121,7 +185,10 @@ impl ChapterBuilder {
             RunEvent::Went if self.is_in(&["ready"]) => {
                 self.approved_ms = Some(ms);
             }
-            RunEvent::Ready => self.push(ms, "Review", "ready"),
+            RunEvent::Ready => {
+                self.shown_step = None;
+                self.push(ms, "Review", "ready");
+            }
             RunEvent::Drill { what: Drilled::Began { .. } } => {
                 self.awaits_restart = true;
                 self.push(ms, "Drill", "drill");
@@ -177,12 +244,15 @@ impl ChapterBuilder {
                 let follows_reset = self.intent.replace(started.intent) == Some(Intent::Reset);
                 self.seen_steps.retain(|step| !follows_reset && *step != Step::Members);
                 self.has_found_cluster = false;
+                self.lead = Lead::Run;
+                self.node_steps.clear();
             }
             RunEvent::Seen { what: Observation::Node(seen) } => {
                 self.has_found_cluster |= seen.runs();
             }
-            RunEvent::Seen { what: Observation::Changes { changes } } => {
-                self.has_found_cluster |= !changes.is_empty();
+            RunEvent::Seen { what: Observation::Changes { changes } } if !changes.is_empty() => {
+                self.has_found_cluster = true;
+                self.lead = Lead::Changes;
             }
             RunEvent::Ready if self.intent == Some(Intent::Up) && !self.has_found_cluster => {
                 self.seen_steps.retain(|step| *step == Step::Preflight);
@@ -201,6 +271,7 @@ impl ChapterBuilder {
 
     fn start_step(&mut self, ms: u64, step: Step) {
         if self.seen_steps.insert(step) {
+            self.shown_step = Some(step);
             // The review ends with its approval, so that its last frame shows the plan.
             self.push(self.approved_ms.unwrap_or(ms), step.title(), step.id());
         }
@@ -240,6 +311,7 @@ mod tests {
     use itertools::Itertools;
 
     use super::*;
+    use crate::event::Looked;
 
     #[test]
     fn a_drill_is_a_chapter_without_a_second_end() {
@@ -282,6 +354,24 @@ mod tests {
 
         let keys: Vec<_> = chapters.all.iter().skip(2).map(|c| (c.ms, c.key.as_str())).collect();
         assert_eq!(keys, [(20, "preflight"), (30, "ready"), (40, "changes"), (50, "end")]);
+    }
+
+    #[test]
+    fn chapters_follow_the_checklist_except_in_logs_whose_captions_expect_otherwise() {
+        let keys = |detail: Option<Detail>| {
+            let mut chapters = ChapterBuilder::default();
+            for node in ["n1", "n2"] {
+                for step in [Step::Certificates, Step::Install] {
+                    let view =
+                        Looked { node: node.parse().unwrap(), step, guided: true, by_hand: true };
+                    let detail = detail.clone().map(Box::new);
+                    chapters.apply(0, &Record { ms: 0, event: RunEvent::Looked(view), detail });
+                }
+            }
+            chapters.all.into_iter().map(|chapter| chapter.key).join(" ")
+        };
+        assert_eq!(keys(Some(Detail::ChapterView)), "certificates install certificates install");
+        assert_eq!(keys(None), "certificates install");
     }
 
     #[test]

@@ -25,7 +25,7 @@ const DEFAULTS: [(&str, &str, u64); 16] = [
         STEP_HOLD_MS,
     ),
     ("start", "A member is ready once a majority runs and has elected a leader.", STILL_MS),
-    ("verify", "quorate asks every member, and compares the answers.", 0),
+    ("verify", "The answers of the members show that they form one cluster.", 0),
     ("reset", "etcd is stopped, and its files and data are moved aside.", 0),
     ("end", "The result of the run.", STILL_MS),
     ("prediction", "A member is about to be stopped. What will happen?", STEP_HOLD_MS),

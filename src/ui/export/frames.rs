@@ -1,7 +1,8 @@
 //! Renders events into timed frames, skipping frames that do not change.
 //!
 //! Playback follows the run's timing, except that a period in which only the clock changes is cut
-//! to [`RenderOptions::idle_ms`]. The chapters say which parts of the run are shown.
+//! to [`RenderOptions::idle_ms`]. The chapters say which parts of the run are shown. The time in a
+//! shell that was not recorded is left out.
 
 use std::{mem, ops::Range, time::Duration};
 
@@ -11,9 +12,9 @@ use ratatui::{Terminal, backend::TestBackend, buffer::Buffer};
 use super::footer;
 use crate::{
     event::RunEvent,
-    logic::record::Record,
+    logic::record::{Detail, Record},
     runtime::history::chapters::{Chapter, index_at, spans},
-    ui::screen::{Capabilities, Context, Model, Msg, RunMode, follow_replay, update, view},
+    ui::screen::{Capabilities, Context, Model, Msg, PageId, RunMode, follow_replay, update, view},
 };
 
 /// Matches the frame rate of the live screen.
@@ -82,6 +83,14 @@ pub fn render_frames<E>(
         on_frame(&Frame { at_ms, run_ms, chapters: Vec::new(), percent: 100, buffer: &last })?;
     }
     Ok(())
+}
+
+/// Whether the user has worked in a shell, and has recorded none of it.
+pub fn lacks_shells(events: &[Record]) -> bool {
+    let opens = |record: &Record| matches!(&record.event, RunEvent::Looked(view) if view.by_hand);
+    let records =
+        |record: &Record| matches!(record.detail.as_deref(), Some(Detail::ShellScreen { .. }));
+    events.iter().any(opens) && !events.iter().any(records)
 }
 
 /// Chapters that follow each other without a cut or a hold.
@@ -198,6 +207,8 @@ struct Recorder<'a, S> {
     run_ms: u64,
     /// The last frame that changed more than the clock.
     last_activity: FrameTime,
+    /// The playback time, which stands still in a shell that was not recorded.
+    paused_at_ms: Option<u64>,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -223,6 +234,7 @@ impl<'a, S> Recorder<'a, S> {
             last: None,
             run_ms: 0,
             last_activity: FrameTime::default(),
+            paused_at_ms: None,
         }
     }
 
@@ -233,7 +245,8 @@ impl<'a, S> Recorder<'a, S> {
     /// The playback time of `ms`, if only the clock changes until then.
     fn playback_ms(&self, ms: u64) -> u64 {
         let FrameTime { run_ms, at_ms } = self.last_activity;
-        at_ms.saturating_add(ms.saturating_sub(run_ms).min(self.idle_limit()))
+        self.paused_at_ms
+            .unwrap_or(at_ms.saturating_add(ms.saturating_sub(run_ms).min(self.idle_limit())))
     }
 
     /// Brings the model to the state after the first `count` events.
@@ -275,7 +288,7 @@ impl<'a, S> Recorder<'a, S> {
 
         let end_ms = take.span.end.min(events.last().map_or(0, |last| last.ms));
         self.tick_until(end_ms)?;
-        Ok(self.playback_ms(end_ms) + take.hold_ms)
+        Ok(self.paused_at_ms.unwrap_or(self.playback_ms(end_ms) + take.hold_ms))
     }
 
     /// Captures one frame per second, up to `until` or the idle limit.
@@ -299,6 +312,15 @@ impl<'a, S> Recorder<'a, S> {
         self.run_ms = ms;
         self.begin_chapters(ms);
         let mut buffer = render_at(&mut self.model, ms, self.options);
+        let is_unrecorded = self.model.page == PageId::ByHand
+            && self.model.pages.by_hand.lacks_recording(&self.model);
+        if is_unrecorded && self.last.is_some() {
+            self.paused_at_ms = Some(self.playback_ms(ms));
+            return Ok(());
+        }
+        if let Some(at_ms) = self.paused_at_ms.take() {
+            self.last_activity = FrameTime { run_ms: ms, at_ms };
+        }
         footer::draw(self.chapters, self.upcoming.start.checked_sub(1), &mut buffer);
 
         let has_changed = self.last.as_ref() != Some(&buffer);

@@ -241,6 +241,11 @@ fn count_totals(
 ) -> Totals {
     let predictions = predictions::list(runs);
     let right = predictions.iter().filter(|prediction| prediction.is_right() == Some(true));
+    // Otherwise, a teacher could not tell these from wrong ones.
+    let ungraded = predictions
+        .iter()
+        .filter(|asked| asked.predicted.is_some() && asked.is_right().is_none())
+        .count();
     let complete = work.procedures.iter().filter(|procedure| procedure.is_complete());
     let done = exercises.iter().filter(|exercise| exercise.is_done());
     let own_mistakes = mistakes::list(runs).into_iter().filter(|mistake| !mistake.is_in_handout);
@@ -251,8 +256,8 @@ fn count_totals(
         help_uses: work.help_uses,
         mistakes: mistakes::are_logged(runs).then(|| own_mistakes.count()),
         predictions_right: right.count(),
-        predictions_answered: work.predictions.len(),
-        predictions_asked: predictions.len(),
+        predictions_answered: work.predictions.len().saturating_sub(ungraded),
+        predictions_asked: predictions.len() - ungraded,
         exercises_done: count_distinct(done),
         exercises_begun: count_distinct(exercises.iter()),
         missing: 0,

@@ -91,7 +91,7 @@ fn render_body(run: &RunRecord, is_shown: IsShown<'_>) -> String {
                 let _ = writeln!(out, "**Problem:** {}\n", escape_markdown(&finding.says));
             }
         }
-        out.push_str(&render_result(run));
+        out.push_str(&render_result(run, &outcome_line(&run.state)));
     }
     if has_result || run.change_starts.values().any(|(ms, _)| is_shown(moment(*ms))) {
         out.push_str(&render_changes(run));
@@ -105,10 +105,10 @@ fn render_body(run: &RunRecord, is_shown: IsShown<'_>) -> String {
 }
 
 /// Renders the outcome, the member table and the verification results.
-pub(super) fn render_result(run: &RunRecord) -> String {
+pub(super) fn render_result(run: &RunRecord, headline: &str) -> String {
     let state = &run.state;
     let mut out = String::new();
-    let _ = writeln!(out, "{}\n", escape_markdown(&outcome_line(state)));
+    let _ = writeln!(out, "{}\n", escape_markdown(headline));
     if let Some(table) = observed(state) {
         out.push_str(&fenced("text", &table));
         out.push('\n');

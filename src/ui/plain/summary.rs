@@ -42,7 +42,7 @@ pub fn outcome_line(state: &RunView) -> String {
 }
 
 /// Describes the cluster's state after the run.
-fn verdict(state: &RunView, started: &RunStarted, ended: Ended) -> String {
+pub(crate) fn verdict(state: &RunView, started: &RunStarted, ended: Ended) -> String {
     let name = &started.cluster;
     let count = state.nodes.len();
     match (started.intent, ended) {

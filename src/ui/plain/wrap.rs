@@ -2,7 +2,7 @@
 
 use textwrap::core::display_width;
 
-use crate::{logic::findings::Diagnosis, ui::screen::widgets::commands};
+use crate::logic::findings::{Diagnosis, ManualStep};
 
 /// Longer lines are hard to read, however wide the window is.
 const MAX_COLUMNS: usize = 120;
@@ -10,8 +10,20 @@ const MAX_COLUMNS: usize = 120;
 const ROW_INDENT: usize = 14;
 
 /// After a colon, one of these tells a clause from a command.
-const PROSE_WORDS: [&str; 9] =
-    [" the ", " a ", " an ", " is ", " are ", " has ", " not ", " no ", " it "];
+const PROSE_WORDS: [&str; 12] = [
+    " the ",
+    " a ",
+    " an ",
+    " is ",
+    " are ",
+    " has ",
+    " not ",
+    " no ",
+    " it ",
+    " to ",
+    ", ",
+    " retrying",
+];
 
 /// Like [`wrap`], and lays out the remedies of these `findings` as steps, if they have any.
 pub(crate) fn for_terminal<'a>(
@@ -21,7 +33,7 @@ pub(crate) fn for_terminal<'a>(
 ) -> String {
     let mut text = text.to_owned();
     for found in findings.into_iter().filter(|_| width != usize::MAX) {
-        let rows = commands::plain_rows(&found.manual_steps(), width.min(MAX_COLUMNS));
+        let rows = ManualStep::plain_rows(&found.manual_steps(), width.min(MAX_COLUMNS));
         if !rows.is_empty()
             && let Some((before, after)) = text.split_once(&found.finding().remedy)
         {

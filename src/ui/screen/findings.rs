@@ -17,6 +17,7 @@ use crate::{
 
 /// Two rows of a panel, at 80 columns.
 const MAX_REMEDY_BYTES: usize = 130;
+const FIRST_POLLS_MS: u64 = 10_000;
 
 /// What `quorate status` would report now. It is checked along with the applications.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -64,7 +65,15 @@ pub(crate) fn manual_repair(cx: &Context) -> Option<Diagnosis> {
     if cx.live.hides_cause() {
         return None;
     }
-    let mut all = current(cx).into_iter().map(|found| found.diagnosis);
+    // The first polls can start another check, during which the choice must not vanish.
+    let is_new = cx
+        .run
+        .status
+        .as_ref()
+        .zip(cx.run.judged_ms)
+        .is_some_and(|((ms, _), judged)| *ms < judged + FIRST_POLLS_MS);
+    let all = if is_new && repair_options::is_pending(cx) { of_run(&cx.run) } else { current(cx) };
+    let mut all = all.into_iter().map(|found| found.diagnosis);
     all.find(|found| !found.manual_steps().is_empty())
 }
 

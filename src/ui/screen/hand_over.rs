@@ -35,6 +35,7 @@ pub(crate) fn open_nodes(cx: &Context, step: Step) -> Vec<MemberName> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HandOver {
     Until { nodes: Vec<MemberName>, step: Step },
+    AllButVerify,
     Rest,
 }
 
@@ -58,6 +59,9 @@ impl HandOver {
                 }
                 vec![Effect::Send(RunCommand::RunUntil { nodes, step })]
             }
+            Self::AllButVerify => {
+                Self::Until { nodes: open_nodes(cx, Step::Start), step: Step::Start }.start(cx)
+            }
             Self::Rest => {
                 cx.run_until = None;
                 vec![Effect::Open(Destination::Page(PageId::Run)), Effect::Send(RunCommand::Go)]
@@ -73,6 +77,7 @@ impl HandOver {
 
         let takes = |node: &MemberName, step: Step| match self {
             Self::Until { nodes, step: last } => step <= *last && nodes.contains(node),
+            Self::AllButVerify => step < Step::Verify,
             Self::Rest => true,
         };
         let is_skipped = |step: &Step| {

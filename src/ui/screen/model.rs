@@ -78,7 +78,9 @@ impl Model {
         if let Some((_, time)) = self.word.pending {
             return Some(time.saturating_sub(self.now));
         }
-        if let Some(delay) = self.pages.by_hand.recording_due_in(&self.cx) {
+        let by_hand = &self.pages.by_hand;
+        if let Some(delay) = by_hand.recording_due_in(&self.cx).or(by_hand.resize_due_in(&self.cx))
+        {
             return Some(delay);
         }
         if let Some(delay) = live::redraw_after(&self.cx) {

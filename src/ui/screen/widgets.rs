@@ -6,7 +6,6 @@ pub(crate) mod change_list;
 pub(crate) mod cluster_file;
 pub(crate) mod cluster_overview;
 pub(crate) mod cluster_panel;
-pub(crate) mod commands;
 pub(crate) mod dialog;
 pub(crate) mod diffs;
 pub(crate) mod draft;

@@ -1,7 +1,7 @@
 //! Replaces the theme's named colors with shades that are readable on light and dark backgrounds.
 //!
-//! The named ones differ too much: xterm's yellow vanishes on its white, and PuTTY has gray for bold
-//! black. Asking for the background would not do, because PuTTY and GNU screen never answer.
+//! The named ones differ too much: xterm's yellow vanishes on its white, and `PuTTY` has gray for bold
+//! black. Asking for the background would not do, because `PuTTY` and GNU screen never answer.
 
 use ratatui::{
     buffer::{Buffer, Cell},
@@ -10,6 +10,8 @@ use ratatui::{
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Depth {
+    /// GNU screen rounds each shade to one of the named colors, and gray to white. So words get none.
+    Rounded,
     /// xterm's 256 colors, of which only the first 16 depend on the user's palette.
     Indexed,
     Rgb,
@@ -41,6 +43,9 @@ impl Depth {
     /// `None` for the Linux console and serial terminals, which have only the named colors.
     pub(super) fn detect(variable: impl Fn(&str) -> Option<String>) -> Option<Self> {
         let term = variable("TERM").filter(|term| term != "linux" && !term.starts_with("vt"))?;
+        if variable("STY").is_some() && !term.ends_with("256color") {
+            return Some(Self::Rounded);
+        }
         let claims_rgb =
             variable("COLORTERM").is_some_and(|kind| kind == "truecolor" || kind == "24bit");
         // GNU screen passes the variable on, but not the colors.
@@ -59,18 +64,20 @@ impl Depth {
         let Some(Shade { rgb, index, block }) = shade(cell.fg) else {
             // On a light background, several terminals draw dim text as plain black.
             if cell.fg == Color::Reset && cell.modifier.contains(Modifier::DIM) && !is_reversed {
-                cell.set_fg(GRAY).modifier.remove(Modifier::DIM);
+                let gray = if self == Self::Rounded { Color::Reset } else { GRAY };
+                cell.set_fg(gray).modifier.remove(Modifier::DIM);
             }
             return;
         };
 
         // No yellow is readable enough for a warning on white, so only its sign and frame have it.
         let is_warning = cell.fg == Color::Yellow;
+        let is_word = cell.symbol().chars().all(|c| c.is_ascii() || c.is_alphabetic());
         if is_reversed || (is_warning && cell.symbol() == "!") {
             cell.set_fg(BLACK).set_bg(Color::Indexed(block)).modifier = Modifier::empty();
-        } else if is_warning && cell.symbol().chars().all(|c| c.is_ascii() || c.is_alphabetic()) {
-            cell.fg = Color::Reset;
-        } else {
+        } else if is_word && (is_warning || self == Self::Rounded) {
+            cell.set_fg(Color::Reset).modifier.remove(Modifier::DIM);
+        } else if self != Self::Rounded {
             cell.fg = if self == Self::Rgb { Color::from_u32(rgb) } else { Color::Indexed(index) };
             cell.modifier.remove(Modifier::DIM);
         }

@@ -54,7 +54,9 @@ fn the_handouts_mistakes_are_listed_once_and_do_not_count() {
         ] {
             let found = shell.find_mistake(&[line]).expect("a mistake").diagnosis;
             let Entry { event, detail } =
-                handout::diagnosed_mistake(&node.name, Step::Configure, &found).into();
+                handout::diagnosed_mistake(&node.name, Step::Configure, &found)
+                    .expect("a mistake")
+                    .into();
             records.push(Record { ms: run.state.ms, event, detail });
         }
     }

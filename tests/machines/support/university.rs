@@ -46,6 +46,7 @@ pub(crate) struct University<'a> {
     outside: TempDir,
     /// Of the machines' host keys, as the course hands them out.
     fingerprints: String,
+    pub(crate) program: PathBuf,
 }
 
 impl<'a> University<'a> {
@@ -79,7 +80,13 @@ impl<'a> University<'a> {
             copies.concat()
         ));
         let fingerprints = fingerprints.into_values().collect::<Vec<_>>().join("\r");
-        Self { lab, home: TempDir::new().expect("a home"), outside, fingerprints }
+        Self {
+            lab,
+            home: TempDir::new().expect("a home"),
+            outside,
+            fingerprints,
+            program: program(),
+        }
     }
 
     /// The student's home and working directory on this computer.
@@ -102,7 +109,7 @@ impl<'a> University<'a> {
             ("PATH", path.as_path()),
             ("QUORATE_STATE", state.as_path()),
         ];
-        Session::start_with_env(&program(), arguments, size, &environment)
+        Session::start_with_env(&self.program, arguments, size, &environment)
     }
 
     /// From Welcome to the certificates that the wizard offers. Returns the number of keys, besides

@@ -1,20 +1,25 @@
 //! A student does the handout on every machine, in their own order. The report says who did what.
 
-use std::{env, ops::Range};
+use std::{env, fs, ops::Range};
 
 use quorate::{cluster::quorum, event::Step};
 
 use super::{
-    by_hand::{F2, STEP_TIMEOUT_FACTOR, select},
+    by_hand::{F2, STEP_TIMEOUT_FACTOR, choose_in_menu, select},
     common_mistakes::lab_commands,
-    lab_student::{SIZE, has_prompt, list_command, report, settings_command},
+    lab_recording,
+    lab_student::{
+        SIZE, assert_mistakes, corrected_settings, has_prompt, list_command, report,
+        settings_command,
+    },
+    planted::{self, Planted},
 };
 use crate::{
     shared::session::Session,
     simulation::model::random::Random,
     support::{
         fixture::bare,
-        lab::{Lab, wait_until},
+        lab::{Lab, program, wait_until},
         pool::Test,
         screen::ENTER,
         university::{PASSWORD, University},
@@ -42,16 +47,32 @@ pub(crate) fn three_machines_are_set_up_by_hand_one_after_another(lab: &Lab) {
     the_handout_node_by_node(lab);
 }
 
-/// Does the next step on each node of `order`.
+/// Does the next step on each node of `order`, in a recorded shell, and predicts rightly.
 fn in_quorates_shells(lab: &Lab, order: impl Iterator<Item = usize>) {
-    let mut setup = Setup::begin(lab, University::prepare(lab));
+    let mut setup = Setup::at_lesson(lab, University::prepare(lab));
+    setup.student.answer("PREDICT", "2");
+    setup.student.wait_until_gone("Predict first");
+    setup.student.open_shell();
+    setup.student.press(&format!("{F2}o{F2}"));
+    setup.student.wait_for("recording");
     for node in order {
+        if let (0, done @ 1..) = (node, setup.credits[0].len()) {
+            setup.student.switch_to(node);
+            choose_in_menu(
+                &mut setup.student,
+                &format!("Predict: {}", ["no", "all", "two"][done - 1]),
+            );
+        }
         setup.work_in_shell(node);
     }
+    lab_recording::open_editor(&mut setup.student);
 
     setup.list_members();
     assert_eq!(setup.student.sudo_prompts(), lab.nodes().len());
-    assert_complete(&setup.finish());
+    lab_recording::assert_captions_fit(&setup.university, lab.nodes().len());
+    let report = setup.finish();
+    assert_complete(&report);
+    assert!(report.contains("It was not masked here") && !report.contains("✗ wrong"), "{report}");
 }
 
 pub(crate) fn the_handout_in_the_students_own_terminals(lab: &Lab) {
@@ -63,7 +84,6 @@ pub(crate) fn the_handout_in_the_students_own_terminals(lab: &Lab) {
         }
     }
 
-    setup.student.wait_for_prose("quorate cannot see a list in another terminal");
     setup.list_members();
     assert_complete(&setup.finish());
 }
@@ -89,6 +109,8 @@ pub(crate) fn the_checklist_follows_work_that_is_done_ahead_or_broken_again(lab:
     type_step(&mut student, lab, Step::Start);
     student.correct("The package's own etcd still runs");
     student.wait_for_marks(0, "✓✓✓…");
+    student.hand_over("do the rest, except Verify");
+    student.wait_for_prose("the cluster answers you");
     student.hand_over("do the rest");
     student.read_table(lab);
     let credits = [BY_STUDENT, BY_QUORATE, BY_QUORATE].map(|credit| vec![credit; STEPS.len()]);
@@ -117,6 +139,31 @@ pub(crate) fn quorate_finishes_a_setup_that_reached_its_quorum_between_two_visit
     assert_credits(lab, &report(&setup.university), &setup.credits);
 }
 
+pub(crate) fn a_lab_of_the_previous_release_continues_and_its_report_verifies(lab: &Lab) {
+    let mut university = University::prepare(lab);
+    university.program = env::var_os("QUORATE_PREVIOUS").expect("an older build").into();
+    let previous = university.program.clone();
+    let mut setup = Setup::begin(lab, university);
+    for node in [0, 0, 1, 1, 1] {
+        setup.work_in_shell(node);
+    }
+
+    setup.university.program = program();
+    setup.take_break(None);
+    setup.student.wait_for("@icc-etcd-2 ─");
+    for node in [0, 0, 1] {
+        setup.work_in_shell(node);
+    }
+    setup.hand_over_node(2);
+    setup.list_members();
+
+    // The older build writes the report.
+    setup.university.program = previous;
+    let file = lab.state().join("report.md").display().to_string();
+    fs::write(&file, setup.finish()).expect("a file");
+    lab.quorate(&["report", "--verify", &file]).assert_exit(0);
+}
+
 pub(crate) fn random_orders() -> Vec<Test> {
     let chosen = env::var("QUORATE_SEED").map(|seed| seed.parse::<u64>().expect("a number"));
     let test = |seed: u64| Test {
@@ -127,7 +174,8 @@ pub(crate) fn random_orders() -> Vec<Test> {
     chosen.map_or(SEEDS, |seed| seed..seed + 1).map(test).collect()
 }
 
-/// The student quits at a random moment, and again as soon as there is a quorum.
+/// The student makes mistakes, and quits at a random moment, and again as soon as there is a quorum.
+/// The first member to start has an outage while it waits.
 fn play_random_order(lab: &Lab, mut random: Random) {
     let nodes = lab.nodes().len();
     let university = University::prepare(lab);
@@ -156,9 +204,16 @@ fn play_random_order(lab: &Lab, mut random: Random) {
             0 => setup.hand_over_node(node),
             1 | 2 => setup.hand_over_step(node),
             3 | 4 => setup.work_in_own_terminal(node),
-            _ => setup.work_in_shell(node),
+            5 => setup.work_in_shell(node),
+            _ => setup.work_with_mistake(node, &mut random),
         }
         setup.wait_for_progress();
+
+        let started = setup.credits.iter().filter(|done| done.len() == STEPS.len());
+        if started.count() == 1 && setup.credits[node].len() == STEPS.len() {
+            planted::outage(&mut setup.student, lab, node);
+            setup.wait_for_progress();
+        }
     }
 
     setup.list_members();
@@ -173,14 +228,21 @@ struct Setup<'a> {
     credits: Vec<Vec<&'static str>>,
     /// The nodes whose shell is busy with `systemctl start`.
     waiting_shells: Vec<usize>,
+    /// Each planted mistake's node, and a part of its row in the report.
+    mistakes: Vec<(usize, &'static str)>,
 }
 
 impl<'a> Setup<'a> {
     fn begin(lab: &'a Lab, university: University<'a>) -> Self {
-        let mut student = Session::begin_lab(&university);
-        student.open_shell();
+        let mut setup = Self::at_lesson(lab, university);
+        setup.student.open_shell();
+        setup
+    }
+
+    fn at_lesson(lab: &'a Lab, university: University<'a>) -> Self {
+        let student = Session::begin_lab(&university);
         let credits = vec![Vec::new(); lab.nodes().len()];
-        Self { lab, university, student, credits, waiting_shells: Vec::new() }
+        Self { lab, university, student, credits, waiting_shells: Vec::new(), mistakes: Vec::new() }
     }
 
     /// Credits the node's next step, and returns it.
@@ -194,6 +256,16 @@ impl<'a> Setup<'a> {
     fn has_quorum(&self) -> bool {
         let started = self.credits.iter().filter(|done| done.len() == STEPS.len());
         started.count() >= quorum(self.credits.len())
+    }
+
+    fn work_with_mistake(&mut self, node: usize, random: &mut Random) {
+        let step = STEPS[self.credits[node].len()];
+        let mistake = Planted::choose(step, random);
+        println!("{}: {mistake:?}", self.lab.nodes()[node]);
+        self.student.switch_to(node);
+        self.student.wait_longer(&format!("╭ {} ─", step.title()), STEP_TIMEOUT_FACTOR);
+        self.mistakes.push((node, mistake.make(&mut self.student, self.lab, node)));
+        self.work_in_shell(node);
     }
 
     fn work_in_shell(&mut self, node: usize) {
@@ -313,6 +385,7 @@ impl<'a> Setup<'a> {
 
         let report = report(&self.university);
         assert_credits(self.lab, &report, &self.credits);
+        assert_mistakes(&report, &self.mistakes);
         let own_steps = self.credits.iter().flatten().filter(|credit| **credit == BY_STUDENT);
         assert_eq!(
             report.matches(BY_STUDENT).count(),
@@ -333,9 +406,8 @@ fn type_step(student: &mut Session, lab: &Lab, step: Step) {
             student.run_command("sudo systemctl stop etcd");
         }
         Step::Configure => {
-            let settings = settings_command(lab).replace("<%= $internal_ip %>", "$INTERNAL_IP");
             student.run_command("INTERNAL_IP=$(hostname -I | cut -d' ' -f1)");
-            student.run_command(&settings.replace(":2380", "2380").replace("2380", ":2380"));
+            student.run_command(&corrected_settings(lab, "$INTERNAL_IP"));
             student.run_command("sudo mv etcd.default /etc/default/etcd");
             student.run_command(
                 "sudo chgrp etcd /etc/etcd/*key.pem; sudo chmod 640 /etc/etcd/*key.pem",

@@ -75,7 +75,7 @@ pub(super) fn wait_for_step(session: &mut Session, step: &str) {
 /// Shows the shell on the node with this number, counted from one.
 pub(super) fn switch_to(session: &mut Session, number: usize) {
     session.press(&format!("\x19{number}"));
-    session.wait_longer(&format!("@icc-etcd-{number} ─"), STEP_TIMEOUT_FACTOR);
+    session.wait_longer(&format!("@icc-etcd-{number} "), STEP_TIMEOUT_FACTOR);
 }
 
 fn select_in_menu(session: &mut Session, label: &str) {
@@ -191,7 +191,8 @@ pub(crate) fn the_setup_of_one_node_is_done_by_typing_what_the_screen_shows(lab:
     edit_starter_file(&mut session);
     assert!(do_step(lab, &mut session).contains(&"etcd.default is written".to_owned()));
     run_step(&mut session, "Start");
-    assert!(do_step(lab, &mut session).contains(&"etcd runs".to_owned()));
+    let reached = do_step(lab, &mut session);
+    assert!(reached.contains(&"etcd runs".to_owned()), "{reached:?}\n{}", session.text());
     run_step(&mut session, "Verify");
     assert_eq!(do_step(lab, &mut session), ["the cluster answers you"], "{}", session.text());
     leave_shell(&mut session);

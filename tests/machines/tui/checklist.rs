@@ -95,14 +95,20 @@ pub(super) fn checklist_rows(screen: &str) -> Vec<&str> {
 
 /// On the screen, only its color tells a command from a remark.
 fn is_command(text: &str) -> bool {
-    const PROGRAMS: &str = "apt-get cat chgrp chmod chown cp dpkg etcdctl etcdutl install mkdir mv nano rm sed sudo systemctl";
+    const PROGRAMS: &str = "apt-get cat chgrp chmod chown cp dpkg etcdctl etcdutl install mkdir mv nano rm sudo systemctl";
     let first = text.split(' ').next().unwrap_or_default();
-    let is_assignment = first.starts_with("INTERNAL_IP=") || first.starts_with("ETCDCTL_API=");
+    let is_assignment = first.starts_with("ETCDCTL_API=");
     is_assignment || text.ends_with('\\') || PROGRAMS.split(' ').any(|program| program == first)
 }
 
 /// The lines that the screen tells the user to type.
 pub(crate) fn shown_command(screen: &str) -> Option<Vec<String>> {
+    // This one is below its warning.
+    let mut trimmed = checklist_rows(screen).into_iter().map(str::trim_start);
+    if let Some(assignment) = trimmed.find(|row| row.starts_with("INTERNAL_IP=")) {
+        return Some(vec![assignment.to_owned()]);
+    }
+
     let mut rows = checklist_rows(screen).into_iter().skip_while(|row| row.starts_with('✓'));
     let mut last = rows
         .by_ref()
@@ -145,8 +151,8 @@ pub(super) fn is_at_prompt(screen: &str) -> bool {
 
 /// Whether nothing is left to type on this node.
 pub(super) fn is_over(screen: &str) -> bool {
-    let is_alone = ["Not stuck", "Next: Ctrl-Y"].iter().any(|text| screen.contains(text));
-    (is_alone && screen.contains("✓ etcd starts at boot")) || screen.contains("All done.")
+    let is_alone = screen.contains("Not stuck") && screen.contains("✓ etcd starts at boot");
+    is_alone || screen.contains("Next: Ctrl-Y") || screen.contains("All done.")
 }
 
 /// Ends a `systemctl start` that waits for a quorum. etcd keeps waiting.
@@ -206,8 +212,10 @@ pub(crate) fn follow_checklist(
         };
         session.press(&(command.join("\r") + "\r"));
         session.wait_until("the echo", 1, |now| now != screen);
+        fill_blanks_if_editing(session, &command);
         let has_passed = |now: &str| {
-            let lacks_last_tick = now.contains("All done.") && !open_goals(now).is_empty();
+            let lacks_last_tick = (now.contains("All done.") || now.contains("Next: Ctrl-Y"))
+                && !open_goals(now).is_empty();
             !now.contains("not checked yet")
                 && !lacks_last_tick
                 && (is_over(now) || shown_command(now).as_ref() != Some(&command))
@@ -224,6 +232,29 @@ pub(crate) fn follow_checklist(
     }
 }
 
+/// If `command` has opened nano, replaces each blank as the note above the editor says.
+pub(super) fn fill_blanks_if_editing(session: &mut Session, command: &[String]) {
+    if !command.concat().contains("nano ") {
+        return;
+    }
+    session.wait_until("nano at its full size", STEP_TIMEOUT_FACTOR, |screen| {
+        rows(screen).last().is_some_and(|row| row.starts_with("^X Exit"))
+    });
+
+    let note = checklist_rows(&session.text()).join(" ");
+    let words: Vec<_> = note.split_whitespace().collect();
+    for phrase in
+        words.windows(3).filter(|phrase| phrase[0].starts_with("__") && phrase[1] == "with")
+    {
+        // Ctrl-\ replaces, and `a` confirms all.
+        session.press(&format!("\x1c{}\r{}\ra", phrase[0], phrase[2].trim_end_matches([',', '.'])));
+    }
+    session.press("\x18y\r");
+    session.wait_until("the file without blanks", STEP_TIMEOUT_FACTOR, |screen| {
+        !screen.contains("GNU nano") && !screen.contains("Replace __NAME__")
+    });
+}
+
 /// Presses F3 and Enter at the next prompt, unless the checklist is done by then.
 pub(super) fn type_next_command(session: &mut Session) {
     wait_for_command(session, is_over);
@@ -231,6 +262,7 @@ pub(super) fn type_next_command(session: &mut Session) {
     let Some(command) = shown_command(&screen) else { return };
     run_with_f3(session);
     session.wait_until("the echo", 1, |now| now != screen);
+    fill_blanks_if_editing(session, &command);
     session.wait_until("a tick", STEP_TIMEOUT_FACTOR, |now| {
         shown_command(now).as_ref() != Some(&command) || is_too_early(now)
     });

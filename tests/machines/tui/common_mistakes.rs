@@ -124,7 +124,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
     assert_diagnosed(lab, &mut session, &no_package);
     do_step(lab, &mut session);
 
-    session.wait_longer("etcd.default has __IP__", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("chgrp etcd", STEP_TIMEOUT_FACTOR);
     let template = Mistake {
         command: &lab_commands(Step::Configure),
         exits: true,

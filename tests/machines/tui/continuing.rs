@@ -131,5 +131,6 @@ pub(crate) fn a_student_quits_at_every_step_and_the_selected_choices_forfeit_not
     let report = lab.quorate(&["report"]).assert_exit(0).stdout.clone();
     let missing = report.lines().find(|row| row.starts_with("| missing |")).expect("exercises");
     assert!(!missing.contains("by hand") && !missing.contains("prediction"), "{report}");
+    assert_eq!(report.matches("with a slash in front").count(), 1, "{report}");
     assert_eq!(report.matches("| icc-etcd-1 | Configure | ").count(), 1, "{report}");
 }

@@ -6,12 +6,12 @@ use super::{
     by_hand::{STEP_TIMEOUT_FACTOR, open_next_step, run_step},
     checklist::rows,
     common_mistakes::lab_commands,
-    lab_student::{SIZE, list_command, report, settings_command},
+    lab_student::{SIZE, assert_mistakes, list_command, report, settings_command},
 };
 use crate::{
     shared::session::Session,
     support::{
-        lab::Lab,
+        lab::{Lab, wait_until},
         screen::{DOWN, ENTER},
         university::University,
     },
@@ -32,6 +32,11 @@ pub(crate) fn each_mistake_is_corrected_from_the_screen_on_a_universitys_machine
     for text in ["✓ icc-etcd is healthy", "| 5 steps, in ", "facter is not installed"] {
         assert!(report.contains(text), "no {text:?} in\n{report}");
     }
+    // Apart from these two, the student has followed the handout.
+    assert_mistakes(
+        &report,
+        &[(0, "/etc/default/etcd.default"), (0, "ETCD_INITIAL_CLUSTER_STATE")],
+    );
 }
 
 pub(crate) fn a_start_with_a_wrong_token_is_named_and_undone(lab: &Lab) {
@@ -47,8 +52,12 @@ pub(crate) fn a_start_with_a_wrong_token_is_named_and_undone(lab: &Lab) {
     student.wait_for_prose("etcd needs everything on this checklist");
 
     student.run_command("sudo chown etcd /etc/etcd/*; sudo systemctl restart --no-block etcd");
-    student.correct("first started with a wrong token");
+    wait_until("the data", || {
+        lab.try_run_on("icc-etcd-1", "ls /var/lib/etcd/member/wal\n").status.success()
+    });
+    student.run_command("true");
     correct_setting(&mut student, "should be etcd-cluster-0");
+    student.correct("first started with a wrong token");
     student.wait_for_marks(0, "✓✓✓·");
     student.hand_over("do Start on all machines");
 
@@ -88,7 +97,7 @@ fn copy_certificates(student: &mut Session) {
     for command in lab_commands(Step::Certificates).split(ENTER) {
         student.run_command(command);
     }
-    student.wait_for_prose("etcd is installed");
+    student.wait_for_prose("etcd stays off");
 }
 
 fn install(student: &mut Session) {
@@ -114,7 +123,6 @@ fn configure(student: &mut Session, lab: &Lab) {
     student.run_command("sudo mv etcd.default /etc/default/");
     student.correct("Your settings are in /etc/default/etcd.default");
 
-    student.wait_for_prose("Write $INTERNAL_IP there");
     let tag = "is a tag for Puppet";
     for _ in 0..3 {
         correct_setting(student, tag);
@@ -126,7 +134,7 @@ fn configure(student: &mut Session, lab: &Lab) {
         correct_setting(student, cause);
     }
 
-    student.wait_for_prose("✓ the settings are right");
+    student.wait_until_gone("✗ the settings are right");
     student.correct("it runs as the user etcd");
     student.wait_for_prose("systemd has reloaded");
 }
@@ -134,7 +142,7 @@ fn configure(student: &mut Session, lab: &Lab) {
 fn start(student: &mut Session) {
     student.start_command(&lab_commands(Step::Start).replace(ENTER, "; "));
     student.wait_for_prose("Three of five are a quorum, so start two more");
-    student.hand_over("do Start on all machines");
+    student.hand_over("do the rest, except Verify");
     student.wait_for_prose("the cluster answers you");
 }
 

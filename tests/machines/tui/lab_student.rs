@@ -2,11 +2,12 @@
 
 use std::{fs, path::Path};
 
+use itertools::Itertools;
 use quorate::event::Step;
 
 use super::{
     by_hand::{STEP_TIMEOUT_FACTOR, answer_if_asked, hand_over, select, switch_to},
-    checklist::{rows, shown_command},
+    checklist::{checklist_rows, rows, shown_command},
     common_mistakes::lab_commands,
 };
 use crate::{
@@ -145,8 +146,21 @@ impl Session {
         });
     }
 
+    fn assert_shell_keeps_half(&self) {
+        let is_squeezed = |frame: &&String| {
+            let below = frame.lines().skip_while(|row| !row.contains(&format!("╭ {USER}@")));
+            let last_row =
+                below.take(usize::from(SIZE.1) / 2 - 1).position(|row| row.contains('╰'));
+            last_row.is_some() && frame.contains("F2 menu")
+        };
+        let frames = self.frames();
+        let squeezed = frames.iter().filter(is_squeezed).unique_by(|frame| checklist_rows(frame));
+        assert_eq!(squeezed.inspect(|frame| println!("{frame}")).count(), 0);
+    }
+
     /// Reads the member table on the cluster's page, and quits.
     pub(super) fn read_table(mut self, lab: &Lab) {
+        self.assert_shell_keeps_half();
         self.wait_longer("✓ Your cluster is up.", STEP_TIMEOUT_FACTOR);
         for node in lab.nodes() {
             let row = format!("started {node} {}:2380", lab.address(node));
@@ -167,6 +181,22 @@ pub(super) fn report(university: &University<'_>) -> String {
     fs::read_to_string(university.home().join("report.md")).expect("a report")
 }
 
+/// Each mistake is a node, counted from 0, and a part of its row. The report has no others.
+#[track_caller]
+pub(super) fn assert_mistakes(report: &str, mistakes: &[(usize, &str)]) {
+    let section = report.split("\n## ").find(|section| section.starts_with("Mistakes caught"));
+    let section = section.unwrap_or_default().replace('\\', "");
+    let rows: Vec<_> = section.lines().filter(|row| row.starts_with("| icc-etcd-")).collect();
+    assert_eq!(rows.len(), mistakes.len(), "{mistakes:?}\n{report}");
+    for (node, text) in mistakes {
+        let start = format!("| icc-etcd-{} ", node + 1);
+        assert!(
+            rows.iter().any(|row| row.starts_with(&start) && row.contains(text)),
+            "{text}\n{report}"
+        );
+    }
+}
+
 /// Writes the handout's file. As there, the fourth member's URL lacks a colon.
 pub(super) fn settings_command(lab: &Lab) -> String {
     let members = lab.nodes().into_iter().map(|node| {
@@ -178,6 +208,11 @@ pub(super) fn settings_command(lab: &Lab) -> String {
     let settings = SETTINGS.into_iter().chain([("INITIAL_CLUSTER", members.as_str())]);
     let lines: Vec<_> = settings.map(|(key, value)| format!("ETCD_{key}=\"{value}\"")).collect();
     format!("cat > etcd.default <<EOF\r{}\rEOF", lines.join(ENTER))
+}
+
+pub(super) fn corrected_settings(lab: &Lab, address: &str) -> String {
+    let settings = settings_command(lab).replace("<%= $internal_ip %>", address);
+    settings.replace(":2380", "2380").replace("2380", ":2380")
 }
 
 /// The handout's last command. Its endpoint is a real machine, and becomes the lab's last node.

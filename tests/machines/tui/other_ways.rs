@@ -189,6 +189,9 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
         screen.contains(AT_START) && screen.matches("✓✓✓·").count() == 3
     });
 
+    assert!(session.text().contains("root@icc-etcd-2"), "the node that was left");
+    switch_to(&mut session, 1);
+
     let wrong = ("systemctl enable --runtime etcd", "lasts only until the next boot");
     attempt(&mut session, &addresses, &[wrong]);
     let start = "systemctl daemon-reload; systemctl enable --now --no-block etcd";

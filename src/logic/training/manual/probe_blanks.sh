@@ -1,5 +1,10 @@
 [ -e "$file" ] || { echo "$file does not exist yet"; exit 1; }
 [ -n "$blanks" ] || exit 0
-[ "$file" = "$starter" ] || mistake "$file has $blanks" "$fill $file"
+echo "[note] $note"
+if [ "$file" != "$starter" ]; then
+  echo "[command] $sudo$editor $file"
+elif [ "$editor" != nano ]; then
+  echo "[command] $editor $name"
+fi
 echo "$file has $blanks"
 exit 1

@@ -8,17 +8,15 @@ if [ -e "$file" ] && [ -z "$blanks" ]; then
   if ! said=$(read_settings "$file" | compare_settings 'is:        ') && [ -e "$file" ]; then
     first=$(printf '%s\n' "$said" | sed -n 's/^is: *\([A-Z0-9_]*\)=.*/\1/p' | head -n 1)
     number=$(grep -n "^[[:space:]]*${first}[[:space:]]*=" "$file" | tail -n 1 | cut -d : -f 1)
-    # shellcheck disable=SC2016 # the user's shell expands it
     case $(read_settings "$file" | sed -n "s/^$first=//p") in
       \"*\"* | \'*\'*) ;;
       [\"\']*) echo '[note] The closing quote is missing.' ;;
       *[\"\']) echo '[note] The opening quote is missing.' ;;
       *://:*) echo '[note] The variable was empty. Set INTERNAL_IP in this shell, and write the file again.' ;;
-      *'<%'*) echo '[note] Write $INTERNAL_IP there in the cat block: it then fits every node.' ;;
     esac
     mistake "$file has wrong lines
 $said
-[line] $first $number" "nano $file"
+[line] $first $number" "$editor $file"
   fi
   echo "$file is right, but not in place"
 elif [ "$file" = "$target" ]; then

@@ -18,3 +18,5 @@ choose_file() {
 choose_file
 # The user can move the file while it is read.
 [ -e "$file" ] || choose_file
+editor=nano
+command -v "$editor" >/dev/null || editor="vi"

@@ -1,6 +1,6 @@
 //! The files that quorate puts into a student's home directory. It never overwrites one.
 
-use super::ShellUser;
+use super::{ShellUser, early_start};
 use crate::{
     cluster::Digest,
     event::Step,
@@ -72,27 +72,35 @@ pub(super) fn settings(task: Task, node: &NodeContext<'_>, user: ShellUser<'_>) 
     let version = listed.fold(starter.clone(), |text, entry| text + &entry.id.to_string());
     let variables = variables(SETTINGS, &version, user);
 
-    let prelude = unless_done(&task)
-        .include(variables.clone())
-        .flag("joins", node.inputs.assignment.is_some())
-        .var("target", ENV_FILE)
-        .include(READ_SETTINGS)
-        .include(include_str!("settings_file.sh"));
-    let is_supplied = prelude.clone().line(r#"[ "$file" = "$starter" ] || exit 0"#);
+    let prelude = |task: &Task| {
+        unless_done(task)
+            .include(variables.clone())
+            .flag("joins", node.inputs.assignment.is_some())
+            .var("target", ENV_FILE)
+            .include(READ_SETTINGS)
+            .include(include_str!("settings_file.sh"))
+    };
+    let is_supplied = prelude(&task).line(r#"[ "$file" = "$starter" ] || exit 0"#);
     let fill = format!(r#"sed -i "s/__NAME__/{name}/; s/__IP__/{address}/; s/__STATE__/{state}/""#);
-    let prelude = prelude.include(user.tags());
-    let is_filled = prelude.clone().var("fill", &fill).include(include_str!("probe_blanks.sh"));
-    let is_right = prelude
-        .include(with_names(env_file::compare_function(node, &[]).into(), node))
+    let explanation = format!(
+        "Replace __NAME__ with {name}, __IP__ with {address}, and __STATE__ with {state}. \
+         Only the name and the address differ between members."
+    );
+    let is_filled = prelude(&task)
+        .include(user.tags())
+        .var("note", explanation)
+        .include(include_str!("probe_blanks.sh"));
+    let is_right = prelude(&early_start::with_first_settings(task.clone(), node))
+        .include(user.tags())
+        .include(with_names(early_start::compare_function(node).into(), node))
         .include(include_str!("probe_settings.sh"));
 
-    let command = format!("{fill} {SETTINGS}");
     let title = "Fill in the blanks";
-    let change = Script::new(format!("{command}\n"));
+    let change = Script::new(format!("{fill} {SETTINGS}\n"));
     vec![
         supply(&task, SETTINGS, &format!("{LEGEND}{starter}"), variables, is_supplied),
         Task::new(Step::Configure, task_name::BLANKS, title, is_filled.build(), change)
-            .with_command(command),
+            .with_command(format!("nano {SETTINGS}")),
         Task { probe: is_right.build(), ..task }
             .with_command(format!("{}mv {SETTINGS} {ENV_FILE}", user.sudo())),
     ]

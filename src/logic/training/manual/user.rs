@@ -21,7 +21,8 @@ impl ShellUser<'_> {
             // Only a login shell reads etcdctl's profile.
             let login =
                 if self != Self::ROOT && command.starts_with("etcdctl ") { "-i " } else { "" };
-            *command = format!("{sudo}{login}{}", command.replace("; ", &format!("; {sudo}")));
+            // After `&&`, the shell reads the next row at once. Otherwise, sudo would swallow a pasted one.
+            *command = format!("{sudo}{login}{}", command.replace("; ", &format!(" && {sudo}")));
         }
         task
     }

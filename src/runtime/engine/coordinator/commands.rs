@@ -6,7 +6,7 @@ use super::Coordinator;
 use crate::{
     cluster::MemberName,
     event::{RunEvent, Step},
-    logic::record::guidance::ManualMode,
+    logic::record::{Detail, Entry, guidance::ManualMode},
     runtime::engine::{
         command::RunCommand,
         scheduler::{manual_step, pause::ChangeLimit},
@@ -57,7 +57,9 @@ impl Coordinator {
             RunCommand::Retry(node) => self.retry(node, None),
             RunCommand::Remedy { node, remedy } => self.retry(node, Some(remedy)),
             RunCommand::Bookmark(text) => self.emit(RunEvent::Marked { text }),
-            RunCommand::RecordView(view) => self.emit(RunEvent::Looked(view)),
+            RunCommand::RecordView(view) => {
+                self.emit(Entry::new(RunEvent::Looked(view), Detail::ChapterView));
+            }
             RunCommand::Record(events) => self.emit_all(events),
             RunCommand::Drill(step) => self.drill(step),
             RunCommand::Leave => self.leave(),

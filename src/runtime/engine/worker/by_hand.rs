@@ -99,8 +99,11 @@ impl Worker {
         let node = self.member.name.clone();
         // In the other steps, the probes themselves tell a mistake from a task that is still open.
         if step == Step::Start {
-            for found in mistakes.iter().flatten().filter(|found| found.is_blocker()) {
-                self.emit(handout::diagnosed_mistake(&node, step, found));
+            let blockers = mistakes.iter().flatten().filter(|found| found.is_blocker());
+            for mistake in
+                blockers.filter_map(|found| handout::diagnosed_mistake(&node, step, found))
+            {
+                self.emit(mistake);
             }
         }
 

@@ -5,7 +5,11 @@ use itertools::Itertools;
 use super::super::markdown::{escape_markdown, row, table_header};
 use crate::{
     base::sanitize,
-    logic::record::mistake::{Mistake, Work},
+    event::Step,
+    logic::{
+        record::mistake::{Mistake, Work},
+        script::task_name,
+    },
     runtime::history::{exercises::ExerciseRecord, runs::Run},
 };
 
@@ -13,13 +17,40 @@ const MAX_REASON_CHARS: usize = 200;
 
 /// Each distinct mistake of the lab once, in the order in which they were caught.
 pub(super) fn list(runs: &[Run]) -> Vec<&Mistake> {
-    let mut mistakes = Vec::new();
-    for mistake in runs.iter().flat_map(|run| &run.state.by_hand.mistakes) {
-        if !mistakes.contains(&mistake) {
+    distinct(&runs.iter().flat_map(|run| &run.state.by_hand.mistakes).collect::<Vec<_>>())
+}
+
+fn distinct<'a>(caught: &[&'a Mistake]) -> Vec<&'a Mistake> {
+    let mut mistakes: Vec<&Mistake> = Vec::new();
+    for mistake in caught {
+        let is_cause = |other: &&Mistake| {
+            other.node == mistake.node && task(other) == Some(task_name::SETTINGS)
+        };
+        let is_explained = mistake.is_symptom && caught.iter().any(is_cause);
+        if !is_explained && !mistakes.iter().any(|earlier| repeats(mistake, earlier)) {
             mistakes.push(mistake);
         }
     }
     mistakes
+}
+
+fn repeats(mistake: &Mistake, earlier: &Mistake) -> bool {
+    // Several probes can read one file. A wrong command in another step is a new mistake.
+    let is_same_work = mistake.work == earlier.work || task(mistake).and(task(earlier)).is_some();
+    let is_same_reason =
+        mistake.reason == earlier.reason || earlier.other_reasons.contains(&mistake.reason);
+    let are_symptoms = mistake.is_symptom && earlier.is_symptom;
+    // The probe of Verify reads the cluster's keys, which every node has.
+    let is_shared = matches!(mistake.work, Work::Step { step: Step::Verify, task: Some(_) });
+    (is_shared || mistake.node == earlier.node)
+        && (are_symptoms || (is_same_work && is_same_reason))
+}
+
+fn task(mistake: &Mistake) -> Option<&str> {
+    match &mistake.work {
+        Work::Step { task, .. } => task.as_deref(),
+        Work::Exercise { .. } => None,
+    }
 }
 
 /// Whether all work by hand was logged with its mistakes. Version 0.3 logged none, and no checklists.
@@ -79,4 +110,33 @@ fn render_own(mistakes: &[&Mistake], exercises: &[ExerciseRecord]) -> String {
         out.push_str(&row([node.as_str(), &place, &reason].map(escape_markdown)));
     }
     out + "\n"
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn caught(node: &str, task: &str, reason: &str) -> Mistake {
+        let work = Work::Step { step: Step::Configure, task: Some(task.to_owned()) };
+        Mistake::new(node.parse().unwrap(), work, reason.to_owned())
+    }
+
+    #[test]
+    fn a_mistake_counts_once_however_many_symptoms_it_has() {
+        let symptom = |node, reason| Mistake {
+            is_symptom: true,
+            ..caught(node, task_name::DATA_DIR, reason)
+        };
+        let setting = |reason| caught("n1", task_name::SETTINGS, reason);
+        let all = [
+            symptom("n1", "wrong data"),
+            Mistake { other_reasons: vec!["line 4".to_owned()], ..setting("line 3") },
+            setting("line 4"),
+            setting("line 9"),
+            symptom("n2", "refused"),
+            symptom("n2", "wrong data"),
+        ];
+        let listed = distinct(&all.each_ref()).into_iter().map(|mistake| &mistake.reason);
+        assert_eq!(listed.collect::<Vec<_>>(), ["line 3", "line 9", "refused"]);
+    }
 }

@@ -9,7 +9,7 @@ use super::super::{
 };
 use crate::{
     event::{Ended, Intent, table::member_table},
-    ui::plain::summary::outcome_line,
+    ui::plain::summary::{outcome_line, verdict},
 };
 
 /// The last run that has learned something about the cluster, unlike one that was left at its review.
@@ -27,9 +27,15 @@ pub(super) fn render(latest: &RunRecord, total_runs: usize) -> String {
     let has_succeeded = matches!(run.ended, Some(Ended::Well | Ended::WithFindings));
     let (Some(status), Some(started)) = (run.change_since_verdict(), &run.started) else {
         let symbol = if has_succeeded { '✓' } else { '✗' };
-        // Its duration is not that of the whole lab.
+        let headline = match run.started.as_ref() {
+            // Its duration is not that of the whole lab.
+            Some(started) if total_runs > 1 && run.ended == Some(Ended::Well) => {
+                verdict(run, started, Ended::Well)
+            }
+            _ => outcome_line(run),
+        };
         let scope = if total_runs > 1 { " of the last run that reached the cluster" } else { "" };
-        return format!("## Result{scope}\n\n{symbol} {}", render_result(latest));
+        return format!("## Result{scope}\n\n{symbol} {}", render_result(latest, &headline));
     };
 
     let (symbol, state) =

@@ -285,12 +285,7 @@ fn run_event(id: &ExerciseId, node: &MemberName, action: &ExerciseAction) -> Run
 fn record_mistake(cx: &Context, progress: &Progress) -> Option<Effect> {
     let (node, reason) = progress.finding.clone()?;
     let name = cx.live.exercise.as_ref()?.record.id.name.clone();
-    let mistake = Mistake {
-        node,
-        work: Work::Exercise { name, step: Some(progress.passed) },
-        reason,
-        is_in_handout: false,
-    };
+    let mistake = Mistake::new(node, Work::Exercise { name, step: Some(progress.passed) }, reason);
     let is_new = !cx.run.by_hand.mistakes.contains(&mistake);
     is_new.then(|| Effect::Send(RunCommand::Record(vec![mistake.into()])))
 }

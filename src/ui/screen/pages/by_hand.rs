@@ -124,6 +124,16 @@ impl ByHand {
         self.open_shell(cx, node, None).into_iter().chain(repair_shell::probe(cx)).collect()
     }
 
+    /// Moves to another node during a fault, which can affect several.
+    fn switch_repair(&mut self, cx: &mut Context, index: usize) -> Vec<Effect> {
+        let Some(node) = cx.run.nodes.get(index).map(|node| node.plan.name.clone()) else {
+            return Vec::new();
+        };
+        cx.node = index;
+        cx.live.shell = Some(RepairShell::new(node.clone()));
+        self.swap_shell(cx, &node).into_iter().chain(repair_shell::probe(cx)).collect()
+    }
+
     fn open_shell(
         &mut self,
         cx: &mut Context,
@@ -256,7 +266,7 @@ impl ByHand {
             return Some(command);
         }
 
-        let task = self.open_task(cx)?;
+        let task = mistake.or(self.open_task(cx))?;
         let usual = self.checklist(cx)?.command(&task.plan.id.name);
         Feedback(&task.says).command().or(usual).map(str::to_owned)
     }
@@ -612,6 +622,9 @@ impl Page for ByHand {
         };
         key_hints.push(KeyHint::new(&[Command::PageUp, Command::PageDown], ""));
         key_hints.extend(self.help_hints(cx));
+        if cx.live.shell.is_some() && cx.live.fault().is_some() {
+            key_hints.push(menu::machine_hint(cx, ""));
+        }
         key_hints.extend(self.recording_hint(cx));
         key_hints.extend(type_command);
         key_hints.extend(self.checklist_hints(cx));
@@ -636,6 +649,9 @@ impl Page for ByHand {
             }
             Command::Focus => return self.enter_shell(cx),
             Command::Back if self.follows_setup => return self.enter_shell(cx),
+            Command::Member(number) if !self.follows_setup => {
+                return self.switch_repair(cx, usize::from(number).saturating_sub(1));
+            }
             Command::Member(number) => {
                 return self.switch_to_index(cx, usize::from(number).saturating_sub(1));
             }
@@ -683,7 +699,8 @@ impl Page for ByHand {
     }
 
     fn prediction_topic(&self, cx: &Context) -> Option<Topic> {
-        self.step.filter(|_| self.step_state(cx) == Some(StepState::Open)).map(Topic::Shell)
+        let is_open = matches!(self.step_state(cx)?, StepState::Open | StepState::WaitsForQuorum);
+        self.step.filter(|_| is_open).map(Topic::Shell)
     }
 
     fn status_line(&self, cx: &Context) -> String {

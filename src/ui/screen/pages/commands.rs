@@ -16,8 +16,7 @@ use crate::{
             controls::Controls, focus::Focus, form::Form, key_hints::KeyHint, keymap::Command,
         },
         widgets::{
-            commands, layout::Parts, panel::Panel, row_writer::RowWriter, sidebar, text,
-            theme::Theme,
+            layout::Parts, panel::Panel, row_writer::RowWriter, sidebar, text, theme::Theme,
         },
     },
 };
@@ -56,9 +55,34 @@ pub fn rows_on_exit(model: &Model) -> Vec<String> {
     };
 
     let width = model.columns().into();
-    let parts = [commands::plain_rows(&steps, width), model.pages.connect.rows_on_exit(width)];
+    let parts = [ManualStep::plain_rows(&steps, width), model.pages.connect.rows_on_exit(width)];
     let parts = parts.into_iter().filter(|rows| !rows.is_empty());
     parts.flat_map(|rows| std::iter::once(String::new()).chain(rows)).collect()
+}
+
+fn step_lines(
+    index: usize,
+    step: &ManualStep,
+    is_selected: bool,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let (pointer, place_style, purpose_style) = if is_selected {
+        ('▸', theme.accent, theme.strong)
+    } else {
+        (' ', theme.strong, theme.plain)
+    };
+    let [caution, heading, commands] = step.rows(index, pointer, width);
+    let heading = heading.into_iter().map(|mut row| {
+        let purpose = row.split_off(row.find(": ").map_or(0, |colon| colon + 1));
+        Line::from(vec![Span::styled(row, place_style), Span::styled(purpose, purpose_style)])
+    });
+    caution
+        .into_iter()
+        .map(Line::from)
+        .chain(heading)
+        .chain(commands.into_iter().map(Line::from))
+        .collect()
 }
 
 impl Form for Commands {
@@ -144,13 +168,7 @@ impl Page for Commands {
             if index == self.selected && self.has_moved.take() {
                 cx.scroll.jump_to(lines.len());
             }
-            lines.extend(commands::step_lines(
-                index,
-                step,
-                index == self.selected,
-                theme,
-                writer.width(),
-            ));
+            lines.extend(step_lines(index, step, index == self.selected, theme, writer.width()));
         }
         cx.scroll.draw(&mut writer, |writer| writer.lines(lines.iter().cloned()));
         writer.overflow_hint(theme.more("PgDn"));
@@ -159,7 +177,7 @@ impl Page for Commands {
     fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
         sidebar::paragraphs(
             writer,
-            &Vec::from_iter(self.fault.iter().map(|fault| fault.finding().cause)),
+            self.fault.as_ref().map(|fault| fault.finding().cause).as_slice(),
         );
     }
 

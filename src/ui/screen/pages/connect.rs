@@ -11,7 +11,7 @@ use crate::{
         connect::{
             Client, Connection, outcome::Outcome, profile::Api, settings::split_at_commands,
         },
-        findings::FixKind,
+        findings::{FixKind, ManualStep},
         spec::Application,
     },
     ui::screen::{
@@ -23,8 +23,7 @@ use crate::{
         },
         kubernetes,
         widgets::{
-            commands, frame::Question, layout::Parts, row_writer::RowWriter, sidebar, text,
-            theme::Theme,
+            frame::Question, layout::Parts, row_writer::RowWriter, sidebar, text, theme::Theme,
         },
     },
 };
@@ -153,7 +152,7 @@ impl Connect {
 
     pub(crate) fn rows_on_exit(&self, width: usize) -> Vec<String> {
         let Some((sentence, line)) = self.commands() else { return Vec::new() };
-        [text::wrap(sentence, width, "", ""), commands::rows(&line, width)].concat()
+        [text::wrap(sentence, width, "", ""), ManualStep::command_rows(&line, width)].concat()
     }
 
     /// The status line below the result.

@@ -550,12 +550,13 @@ fn is_setup_begun(cx: &Context) -> bool {
     cx.run.has_intent(Intent::Up) && !is_change(cx) && surveys.any(|seen| !seen.there.is_empty())
 }
 
-/// A node on which the user has begun a step by hand, or else the next one after their last.
+/// The node that the user has left, another with a step that is begun, or else the next one.
 fn unfinished_node(cx: &Context) -> Option<MemberName> {
     let work = cx.lab_work();
     let begun = work.unfinished().next().map(|(node, _)| node);
     let next = work.unfinished_nodes().pop_first().filter(|_| !work.steps.is_empty());
-    begun.or(next).cloned()
+    let last = work.last_node.as_ref().filter(|node| work.unfinished_nodes().contains(node));
+    last.or(begun).or(next).cloned()
 }
 
 fn steps(cx: &Context) -> &[Step] {

@@ -74,9 +74,13 @@ pub(crate) fn on_script_ended(
     let observed = match output.as_ref().map(|output| output.trim().split_once('\n')) {
         _ if has_later_step_begun(cx, asked.step) => unobserved(OVERTAKEN),
         Ok(Some((answer, evidence))) if asked.answers.iter().any(|offered| offered == answer) => {
-            ObservedAnswer {
-                answer: Some(answer.to_owned()),
-                evidence: evidence.replace('\n', " "),
+            let question = cx.course.prediction(asked.step, asked.down)?;
+            match question.ungraded.get(answer) {
+                Some(reason) => unobserved(reason),
+                None => ObservedAnswer {
+                    answer: Some(answer.to_owned()),
+                    evidence: evidence.replace('\n', " "),
+                },
             }
         }
         Ok(_) => unobserved("The node gave none of the answers"),

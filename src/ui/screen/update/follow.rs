@@ -74,7 +74,10 @@ fn select_recorded_node(model: &mut Model, view: Option<&Looked>) {
 /// Shows a recorded shell or a step done by hand, and the hints that the user got for it.
 fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
     model.pages.by_hand = ByHand::default();
-    let (node, purpose) = if let Some((node, _)) = model.run.shell_screen.as_ref()
+    // The recording of a shell follows a change of the view only after a moment.
+    let has_view = model.page == PageId::ByHand;
+    let (node, purpose) = if !has_view
+        && let Some((node, _)) = model.run.shell_screen.as_ref()
         && let Some(purpose) = &model.run.shell_purpose
     {
         let recorded = (node.clone(), purpose.clone());

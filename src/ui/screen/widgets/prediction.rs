@@ -88,7 +88,7 @@ pub(crate) fn result_lines(
     let (symbol, verdict) = match &observed.answer {
         Some(answer) if answer == predicted => (theme.ok(), format!("As you predicted: {answer}.")),
         Some(answer) => (theme.warning(), format!("You predicted {predicted}; it is {answer}.")),
-        None => ("?".into(), "Your prediction counts; you did nothing wrong.".to_owned()),
+        None => ("?".into(), "Your prediction counts, but is not graded.".to_owned()),
     };
 
     let reason = predictions::reason(cx, prediction).unwrap_or_default();

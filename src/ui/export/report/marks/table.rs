@@ -24,6 +24,8 @@ const LIMITS: &str =
     "? Cannot be checked: who was at the keyboard, help from elsewhere, and the answers.";
 const SHARED_TOKENS: &str =
     "? Not checked: whose clusters these are. No token is derived from a name.";
+const MOSTLY_SHARED_TOKENS: &str =
+    "? Not checked: whose clusters most of these are. Their tokens are not derived from a name.";
 const UNKNOWN: &str = "?";
 /// A longer name shifts only its own row.
 const MAX_COLUMN_WIDTH: usize = 30;
@@ -35,8 +37,13 @@ pub fn table(rows: &[Row], max_width: usize) -> String {
     if let Ok(name) = courses(rows).iter().exactly_one() {
         out.push_str(&paragraph("", &format!("Course: {name}."), max_width));
     }
-    if has_only_shared_tokens(rows) {
-        out.push_str(&paragraph("", SHARED_TOKENS, max_width));
+    if has_mostly_shared_tokens(rows) {
+        let has_own = rows.iter().any(|row| row.has_own_token);
+        out.push_str(&paragraph(
+            "",
+            if has_own { MOSTLY_SHARED_TOKENS } else { SHARED_TOKENS },
+            max_width,
+        ));
     }
     out.push_str(&paragraph("", LIMITS, max_width));
     out
@@ -54,7 +61,7 @@ pub fn rows_of_table(rows: &[Row], max_width: usize) -> String {
     let shown = COLUMNS.len() - usize::from(!fits);
 
     let has_several_courses = courses(rows).len() > 1;
-    let is_token_shared = has_only_shared_tokens(rows);
+    let is_token_shared = has_mostly_shared_tokens(rows);
     let mut out = columns.format(&COLUMNS[..shown]) + "\n";
     for (row, cells) in rows.iter().zip(&cells) {
         let _ = writeln!(out, "{}", columns.format(&cells[..shown]));
@@ -80,10 +87,10 @@ pub fn rows_of_table(rows: &[Row], max_width: usize) -> String {
     out + "\n"
 }
 
-/// Whether no report's token has a name in it, as on a university's machines.
-fn has_only_shared_tokens(rows: &[Row]) -> bool {
-    rows.iter().all(|row| !row.has_own_token)
-        && rows.iter().any(|row| row.not_checked.contains(&SkippedCheck::Name))
+/// Whether most tokens have no name in them, as on a university's machines.
+fn has_mostly_shared_tokens(rows: &[Row]) -> bool {
+    let shared = rows.iter().filter(|row| row.not_checked.contains(&SkippedCheck::Name));
+    shared.count() > rows.iter().filter(|row| row.has_own_token).count()
 }
 
 /// Wraps only at spaces, so that a path can be copied.

@@ -5,11 +5,15 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{ByHand, checklist::first_mistake, emulator::InputState};
+use super::{
+    ByHand,
+    checklist::{command_rows, first_mistake},
+    emulator::InputState,
+};
 use crate::{
     event::{Finding, Hint, Step, words::number},
     logic::{
-        findings::Wording,
+        findings::{Tag, Wording},
         run_view::node_steps::StepState,
         training::{
             checklist::{checklist_item, start_note},
@@ -38,6 +42,9 @@ pub(super) fn lines(
         Some(mistake) => marked(theme.warning(), &mistake, theme.plain, width),
         None => Vec::new(),
     };
+    if let Some(command) = page.correction_without_task(cx).filter(|_| !lines.is_empty()) {
+        lines.extend(command_rows(&command, theme, width));
+    }
     if page.done(cx) {
         lines.extend(done_lines(page, cx, theme, width));
     }
@@ -174,6 +181,10 @@ fn last_command(page: &ByHand, cx: &Context) -> Option<String> {
     }
 
     let found = page.shell_diagnosis(cx)?;
+    // The note about the quorum explains a timeout better.
+    if found.has_tag(Tag::Symptom) && page.step_state(cx) == Some(StepState::WaitsForQuorum) {
+        return None;
+    }
     let finding = found.finding();
     let message = match found.wording {
         // The line may come from an old log. Its general cause is too long for this place.

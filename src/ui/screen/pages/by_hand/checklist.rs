@@ -34,7 +34,8 @@ pub(super) fn first_mistake<'a>(page: &ByHand, cx: &'a Context) -> Option<&'a Ta
     if !page.has_current_results(cx) {
         return None;
     }
-    page.listed_tasks(cx).into_iter().find(|task| is_wrong(task))
+    let wrong = page.listed_tasks(cx).into_iter().filter(|task| is_wrong(task));
+    wrong.min_by_key(|task| Feedback(&task.says).is_symptom())
 }
 
 fn is_wrong(task: &TaskState) -> bool {
@@ -60,27 +61,18 @@ pub(super) fn lines(
             fold(task_row(page, cx, task, theme), width)
         }
     };
-    if current.is_none() {
-        return tasks
-            .into_iter()
-            .flat_map(rows)
-            .chain(instruction(page, cx, theme, width))
-            .collect();
-    }
-
-    let all: Vec<_> = tasks.iter().copied().flat_map(&rows).collect();
-    let excess = all.len().saturating_sub(height.max(1));
-    if excess == 0 {
-        return all;
-    }
+    let below = if current.is_none() { instruction(page, cx, theme, width) } else { Vec::new() };
 
     let mut kept = tasks.clone();
     let done = tasks.iter().filter(|task| task.holds);
     let last_open = tasks.iter().rev().filter(|task| !task.holds && !is_current(task));
-    for dropped in done.chain(last_open).take(excess) {
+    for dropped in done.chain(last_open) {
+        if kept.len() == 1 || kept.iter().copied().flat_map(&rows).count() + below.len() <= height {
+            break;
+        }
         kept.retain(|task| task.plan.id != dropped.plan.id);
     }
-    kept.into_iter().flat_map(rows).collect()
+    kept.into_iter().flat_map(rows).chain(below).collect()
 }
 
 /// The task that the user works on: the first mistake, or else the first open one.
@@ -153,7 +145,9 @@ fn instruction(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<
     let is_manual = page.checklist(cx).is_some_and(|list| list.mode.is_some());
 
     let message = match page.next_command(cx) {
-        _ if is_waiting || is_busy => return Vec::new(),
+        _ if is_waiting || is_busy || page.correction_without_task(cx).is_some() => {
+            return Vec::new();
+        }
         _ if page.hides_command(cx) => "The command is hidden. F3 helps.",
         Some(command) => return command_rows(&command, theme, width),
         None if page.tasks(cx).is_empty() => "Checking the node.",
@@ -166,7 +160,7 @@ fn instruction(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<
 }
 
 /// A command of several rows is not indented, because spaces after a backslash can split a word.
-fn command_rows(command: &str, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+pub(super) fn command_rows(command: &str, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let code = |row: String| Span::styled(row, theme.busy);
     if BELOW_GOAL.len() + text::width(command) <= width {
         return vec![Line::from(vec![BELOW_GOAL.into(), code(command.to_owned())])];

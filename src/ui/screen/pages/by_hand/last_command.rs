@@ -5,7 +5,7 @@ use crate::{
     event::{Step, state::Link},
     logic::{
         findings::{
-            Diagnosis, Tag,
+            Diagnosis,
             shell::{Correction, Prerequisite, ShellContext},
         },
         record::Entry,
@@ -60,10 +60,8 @@ impl ByHand {
 
     fn record_mistake(&self, found: &Diagnosis) -> Effect {
         let mut entries = vec![Entry::overheard(found)];
-        if let (Some(node), Some(step)) = (self.node.clone(), self.step)
-            && !found.has_tag(Tag::Symptom)
-        {
-            entries.push(handout::diagnosed_mistake(&node, step, found).into());
+        if let (Some(node), Some(step)) = (self.node.clone(), self.step) {
+            entries.extend(handout::diagnosed_mistake(&node, step, found).map(Entry::from));
         }
         Effect::Send(RunCommand::Record(entries))
     }
@@ -101,6 +99,12 @@ impl ByHand {
             }
             Correction::ListMembers => None,
         }
+    }
+
+    /// The correction, unless it does a task of the checklist.
+    pub(super) fn correction_without_task(&self, cx: &Context) -> Option<String> {
+        let is_apart = self.shell.mistake.as_ref()?.correction == Some(Correction::SetAddress);
+        self.correction(cx).filter(|_| is_apart && !self.hides_command(cx))
     }
 
     /// The checklist's open commands up to the installation, so that it causes no new mistake.

@@ -69,8 +69,7 @@ impl ByHand {
         }
 
         // With two more columns, each line that a pager leaves behind would wrap afterwards.
-        let keeps_margin =
-            self.follows_setup && !self.is_enlarged && self.step != Some(Step::Verify);
+        let keeps_margin = self.follows_setup && !self.is_enlarged && !self.shows_table(body);
         let body = body.inner(Margin::new(keeps_margin.into(), 0));
         let rows = if self.lacks_checklist {
             0
@@ -96,8 +95,7 @@ impl ByHand {
         let (top, rest) = split_top(body, if is_large { panel_rows } else { 0 });
         let (_, panels) = split_top(top, 1);
 
-        // The member table needs every column.
-        let shows_table = self.step == Some(Step::Verify);
+        let shows_table = self.shows_table(body);
         let rest = rest.inner(Margin::new((!shows_table).into(), 0));
         let (checklist, shell) = if is_large && !shows_table {
             let spare = rest.width.saturating_sub(SHELL_COLUMNS + SIDE_COLUMNS);
@@ -107,6 +105,11 @@ impl ByHand {
             split_top(rest, CHECKLIST_ROWS)
         };
         Areas { panels, checklist, shell, is_joined: false }
+    }
+
+    /// The member table needs every column of a wide window. A narrow one cuts it anyway.
+    fn shows_table(&self, body: Rect) -> bool {
+        self.step == Some(Step::Verify) && body.width >= MIN_WIDTH_FOR_SIDEBAR
     }
 
     fn window_areas(&self, cx: &Context) -> Areas {

@@ -112,7 +112,11 @@ impl ByHand {
         if step < Step::Start {
             offers.push((here(Step::Start), format!("finish {node}")));
         }
-        offers.push((HandOver::Rest, "do the rest".to_owned()));
+        if step < Step::Verify && HandOver::Rest.skipped_steps(cx) == [Step::Verify] {
+            offers.push((HandOver::AllButVerify, "do the rest, except Verify".to_owned()));
+        } else {
+            offers.push((HandOver::Rest, "do the rest".to_owned()));
+        }
         offers
     }
 

@@ -9,6 +9,7 @@ use crate::{
     ui::screen::{
         Context, Effect,
         input::{key_hints::KeyHint, keymap::Command},
+        widgets::text,
     },
 };
 
@@ -18,6 +19,9 @@ const MIN_INTERVAL: Duration = Duration::from_millis(100);
 /// characters.
 const MIN_SECRET_LENGTH: usize = 40;
 const NOT_RECORDED: &str = "(not recorded)";
+const ALTERNATE_SCREEN: &[u8] = b"\x1b[?1049h";
+/// nano's prompt, and its two rows of keys.
+const EDITOR_FOOTER_ROWS: usize = 3;
 
 #[derive(Debug, Default)]
 pub struct Recording {
@@ -89,7 +93,12 @@ impl ByHand {
     pub(super) fn stop_recording(&mut self) -> Option<Effect> {
         self.recording.take()?;
         let node = self.node.clone()?;
-        Some(record(Detail::ShellScreen { node, rows: Vec::new(), purpose: None }))
+        Some(record(Detail::ShellScreen {
+            node,
+            rows: Vec::new(),
+            purpose: None,
+            is_full_screen: false,
+        }))
     }
 
     /// The time until the shell's screen is recorded; `None` unless it has changed.
@@ -118,12 +127,26 @@ impl ByHand {
             node: self.node.clone()?,
             rows: self.shell.terminal.redacted_rows(&self.shell.sudo_password),
             purpose,
+            is_full_screen: self.shell.terminal.is_full_screen(),
         })
     }
 
+    pub(crate) fn lacks_recording(&self, cx: &Context) -> bool {
+        self.is_replay && !self.shell.has_output && cx.run.shell_purpose.is_none()
+    }
+
     /// Shows recorded rows in a replay. If the window is too small for all of them, the top rows
-    /// scroll out.
+    /// scroll out; an editor keeps them.
     pub(crate) fn show_recorded(&mut self, cx: &Context, rows: &[String]) {
+        if cx.run.shell_is_full_screen {
+            self.shell.on_output(ALTERNATE_SCREEN);
+            let (height, width) = self.shell_size(cx);
+            self.shell.terminal.resize(height, width);
+            // A replay always has a status line, whose row a live setup gives to the shell.
+            let height = usize::from(height) - usize::from(self.follows_setup);
+            return self.shell.on_output(fit_editor(rows, height, width.into()).as_bytes());
+        }
+
         let (height, width) = self.shell_size(cx);
         self.shell.terminal = Emulator::new(height, width);
         self.shell.on_output(rows.join("\r\n").as_bytes());
@@ -149,6 +172,13 @@ impl Emulator {
         redacted.truncate(used_rows);
         redacted
     }
+}
+
+/// Leaves out the end of the text, if it has to.
+fn fit_editor(rows: &[String], height: usize, width: usize) -> String {
+    let (top, footer) = rows.split_at(rows.len().saturating_sub(EDITOR_FOOTER_ROWS));
+    let shown = top.iter().take(height.saturating_sub(footer.len())).chain(footer);
+    shown.map(|row| text::fit(row, width)).collect::<Vec<_>>().join("\r\n")
 }
 
 fn is_base64(word: &str) -> bool {

@@ -38,18 +38,8 @@ impl ByHand {
 
     fn switch_to(&mut self, cx: &mut Context, node: MemberName) -> Vec<Effect> {
         cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
-        if let Some(previous) = self.node.replace(node.clone()) {
-            self.other_shells.insert(previous, std::mem::take(&mut self.shell));
-        }
         let opened = self.show_current_step(cx, &node);
-
-        let mut effects = match self.other_shells.remove(&node) {
-            Some(shell) => {
-                self.shell = shell;
-                self.enter_shell(cx)
-            }
-            None => self.start_shell(cx),
-        };
+        let mut effects = self.swap_shell(cx, &node);
         if cx.running() {
             effects.extend([Effect::Send(RunCommand::Follow(node)), opened]);
         }
@@ -58,13 +48,17 @@ impl ByHand {
     }
 
     /// Moves on once the selected node has reached another step.
-    pub(super) fn follow_step(&mut self, cx: &Context) -> Option<Effect> {
+    pub(super) fn follow_step(&mut self, cx: &mut Context) -> Option<Effect> {
         let node = self.node.clone().filter(|_| self.follows_setup && cx.running())?;
         if self.step == Some(cx.run.current_step(&node)) {
             return None;
         }
         if self.has_worked_here {
             self.mark_as_read(cx);
+        }
+        if cx.run.current_step(&node) == Step::Verify {
+            // All work that was handed over is done.
+            cx.notice = None;
         }
         Some(self.show_current_step(cx, &node))
     }

@@ -1,5 +1,7 @@
 //! The shells on the nodes: their output, and the keys that reach them.
 
+use std::time::Duration;
+
 use crossterm::event::{KeyCode, KeyEvent};
 
 use super::{
@@ -16,11 +18,16 @@ use crate::{
     ui::screen::{Context, Effect, RunCommand, input::keymap::Command},
 };
 
+/// An editor is resized only after this pause in its output. While nano is busy, it misses the signal
+/// until the next key, and then drops that key.
+const EDITOR_PAUSE: Duration = Duration::from_millis(150);
+
 /// One login on one node.
 #[derive(Debug, Default)]
 pub struct Shell {
     pub terminal: Emulator,
     pub(super) has_output: bool,
+    last_output_at: Duration,
     /// The connection has an outage, which the shell can survive.
     pub(super) is_silent: bool,
     /// Completes "The shell on NODE …", once it has ended.
@@ -67,12 +74,34 @@ impl ByHand {
 
     /// Resizes the shell if its panel has another size by now.
     pub(super) fn fit_shell(&mut self, cx: &Context) -> Option<Effect> {
+        self.resize_due_in(cx).filter(Duration::is_zero)?;
         let (rows, columns) = self.shell_size(cx);
-        if self.shell.terminal.screen().size() == (rows, columns) {
-            return None;
-        }
         self.shell.terminal.resize(rows, columns);
         Some(Effect::ResizeShell { node: self.node.clone()?, rows, columns })
+    }
+
+    /// `None` if the shell has the size of its panel.
+    pub(crate) fn resize_due_in(&self, cx: &Context) -> Option<Duration> {
+        let screen = self.shell.terminal.screen();
+        if cx.page != PageId::ByHand || screen.size() == self.shell_size(cx) {
+            return None;
+        }
+        let pause = (self.shell.last_output_at + EDITOR_PAUSE).saturating_sub(cx.now);
+        Some(if screen.alternate_screen() { pause } else { Duration::ZERO })
+    }
+
+    /// Shows the shell on `node`, and keeps the one that was shown.
+    pub(super) fn swap_shell(&mut self, cx: &Context, node: &MemberName) -> Vec<Effect> {
+        if let Some(previous) = self.node.replace(node.clone()) {
+            self.other_shells.insert(previous, std::mem::take(&mut self.shell));
+        }
+        match self.other_shells.remove(node) {
+            Some(shell) => {
+                self.shell = shell;
+                self.enter_shell(cx)
+            }
+            None => self.start_shell(cx),
+        }
     }
 
     fn shell_on(&mut self, node: &MemberName) -> Option<&mut Shell> {
@@ -91,6 +120,7 @@ impl ByHand {
     ) -> Vec<Effect> {
         if let Some(shell) = self.shell_on(node) {
             shell.on_output(bytes);
+            shell.last_output_at = cx.now;
         }
         self.on_prompt(cx)
     }

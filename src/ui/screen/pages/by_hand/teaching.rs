@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use ratatui::text::Line;
+use ratatui::text::{Line, Span};
 
 use super::{ByHand, advice::wrapped, checklist::first_mistake};
 use crate::{
@@ -11,7 +11,7 @@ use crate::{
     logic::{record::prediction::AskedQuestion, run_view::predictions::Prediction},
     ui::screen::{
         Context, predictions,
-        widgets::{lesson, prediction, theme::Theme},
+        widgets::{lesson, prediction, text, theme::Theme},
     },
 };
 
@@ -41,11 +41,19 @@ impl ByHand {
             .step
             .filter(|step| !self.read.lessons.contains(step) && !self.is_correcting(cx))?;
         let is_known = cx.live.earlier.finished.iter().any(|(_, done)| *done == step);
-        (!is_known && !self.is_replay && !predictions::awaits_answer(cx, step)).then_some(step)
+        let has_room = self.unread_result(cx).is_none() || !self.lesson_covers_shell(cx);
+        (has_room && !is_known && !self.is_replay && !predictions::awaits_answer(cx, step))
+            .then_some(step)
     }
 
     fn unread_result<'a>(&self, cx: &'a Context) -> Option<&'a Prediction> {
-        let last = cx.run.predictions.all().iter().rfind(|asked| asked.observed.is_some())?;
+        let last = cx
+            .run
+            .predictions
+            .all()
+            .iter()
+            .rfind(|asked| asked.observed.is_some())
+            .filter(|last| last.predicted.is_some())?;
         let step = last.question.step;
         // A log has no keys, so a replay shows the result until a second node has done the step.
         let is_unread = if self.is_replay {
@@ -64,12 +72,14 @@ impl ByHand {
     }
 }
 
-/// The result of the last prediction, and then the next question or its lesson.
+/// The result of the last prediction, and then the next question or its lesson. Those two are
+/// shortened to fit into `height`.
 pub(super) fn paragraphs(
     page: &ByHand,
     cx: &Context,
     theme: &Theme,
     width: usize,
+    height: usize,
 ) -> Vec<Vec<Line<'static>>> {
     let mut paragraphs = Vec::new();
     if !page.follows_setup {
@@ -77,8 +87,12 @@ pub(super) fn paragraphs(
     }
 
     if let Some(result) = page.unread_result(cx) {
-        paragraphs.push(prediction::result_lines(cx, result, theme, width));
+        let question = wrapped(&result.question.text, theme.dim, width);
+        let verdict = prediction::result_lines(cx, result, theme, width);
+        let has_room = question.len() + verdict.len() <= height;
+        paragraphs.push(if has_room { [question, verdict].concat() } else { verdict });
     }
+    let rows_left = height.saturating_sub(paragraphs.concat().len());
     if let Some(question) = page.open_question(cx) {
         let keys = if predictions::is_required(cx, question.step) {
             " Required: press F2."
@@ -86,12 +100,19 @@ pub(super) fn paragraphs(
             " Answer with F2."
         };
         let badge = theme.badge("PREDICT", theme.busy);
-        let mut lines = vec![Line::from(vec![badge, theme.muted(keys)])];
+        let mut lines = vec![Line::from(vec![badge.clone(), theme.muted(keys)])];
         lines.extend(wrapped(&question.text, theme.strong, width));
+        if lines.len() > rows_left {
+            // The menu has the whole question.
+            let key = theme.muted(" F2 ");
+            let text = text::fit(&question.text, width.saturating_sub(badge.width() + key.width()));
+            lines = vec![Line::from(vec![badge, key, Span::styled(text, theme.strong)])];
+            lines.truncate(rows_left);
+        }
         paragraphs.push(lines);
-    } else if let Some(step) = page.unread_lesson(cx) {
+    } else if let Some(step) = page.unread_lesson(cx).filter(|_| rows_left > 0) {
         let lesson = lesson::of(cx, step);
-        let rows = LESSON_CELLS.div_ceil(width.max(1));
+        let rows = LESSON_CELLS.div_ceil(width.max(1)).min(rows_left - 1);
         let mut lines = wrapped(lesson.headline, theme.strong, width);
         lines.extend(lesson::first_sentences(&lesson.purpose, theme, width, rows));
         paragraphs.push(lines);

@@ -59,7 +59,10 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
         Some(next_task(page, cx, theme, Panel::inner(areas.checklist).width.into()))
     } else if let Some(step) = page.step {
         let limit = if page.shell.terminal.is_scrolled() { 0 } else { u16::MAX };
-        let lines = step_lines(page, cx, theme, step, areas.with_checklist_rows(limit));
+        // Only the current task and the texts about it can take rows from the shell's half.
+        let rows = (areas.checklist.height + areas.shell.height)
+            .saturating_sub(buf.area.height / 2 + FRAME_ROWS);
+        let lines = step_lines(page, cx, theme, step, areas.with_checklist_rows(rows.min(limit)));
         areas = areas.with_checklist_rows(cells(lines.len()).min(limit));
         Some(lines)
     } else {
@@ -134,7 +137,7 @@ fn draw_shell(page: &ByHand, cx: &Context, theme: &Theme, areas: Areas, buf: &mu
 
     let mut writer = panel.draw(theme, areas.shell, buf);
     if !shell.has_output && shell.ended.is_none() {
-        return writer.paragraph(if page.is_replay { NOT_RECORDED } else { "…" });
+        return writer.paragraph(if page.lacks_recording(cx) { NOT_RECORDED } else { "…" });
     }
     let has_cursor = page.in_shell && !shell.terminal.is_scrolled();
     terminal::draw(shell.terminal.screen(), has_cursor, theme, &mut writer);
@@ -173,7 +176,8 @@ fn step_lines(
     if advice.is_empty() {
         advice = advice::on_start(page, cx, theme, width, areas.is_side_by_side());
     }
-    let teaching = teaching::paragraphs(page, cx, theme, width);
+    let needed = checklist::lines(page, cx, theme, width, 0).len() + advice.len();
+    let teaching = teaching::paragraphs(page, cx, theme, width, height.saturating_sub(needed));
 
     let mut paragraphs: Vec<_> = std::iter::once(advice).chain(teaching).collect();
     paragraphs.retain(|paragraph| !paragraph.is_empty());

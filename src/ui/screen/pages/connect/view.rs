@@ -4,17 +4,19 @@ use ratatui::text::{Line, Span};
 
 use super::{Connect, Control};
 use crate::{
-    logic::connect::{
-        Client, Expiry,
-        follow_up::FollowUp,
-        outcome::{Level, Outcome},
-        settings::split_at_commands,
+    logic::{
+        connect::{
+            Client, Expiry,
+            follow_up::FollowUp,
+            outcome::{Level, Outcome},
+            settings::split_at_commands,
+        },
+        findings::ManualStep,
     },
     pki::inspect::SOON,
     ui::screen::{
         Context, applications,
         widgets::{
-            commands,
             form::FormView,
             panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
             row_writer::RowWriter,
@@ -152,7 +154,7 @@ fn outcome_lines(
 
     let mut lines = indented(lines);
     if let Some((_, line, after)) = parts {
-        let rows = commands::rows(&line, width + usize::from(FRAME_COLUMNS) - 1);
+        let rows = ManualStep::command_rows(&line, width + usize::from(FRAME_COLUMNS) - 1);
         lines.extend(rows.into_iter().map(Line::from));
         lines.extend((!after.is_empty()).then(Line::default));
         lines.extend(indented(prose(after, width)));
