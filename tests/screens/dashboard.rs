@@ -291,6 +291,9 @@ fn a_members_log_is_the_journal_of_its_etcd_and_follows_it() {
     scene.read_journal();
     assert_eq!(read(scene.wait(1)).as_deref(), Some("icc-etcd-3 s=1"));
     let node = scene.model.run.nodes[2].plan.name.clone();
+    let outage = Err(quorate::ui::screen::JobError::new("timed out"));
+    scene.finish(JobResult::JournalRead { node: node.clone(), tail: outage });
+    assert_shows(&scene.model, &["keeps trying", "apply request"], &[]);
     scene.finish(JobResult::JournalRead { node, tail: Ok(None) });
     assert_shows(
         &scene.model,

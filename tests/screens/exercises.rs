@@ -370,6 +370,19 @@ fn the_shell_checks_the_fault_and_a_fix_by_hand_is_acknowledged_and_reported() {
 }
 
 #[test]
+fn a_number_switches_machines_during_a_fault_and_keeps_their_shells() {
+    let mut lab = Lab::new(HEALTHY);
+    lab.break_with("Stop two members");
+    lab.poll(&lab.victims());
+    lab.press(&[Char('s'), F(2), Char('1')]);
+    lab.print(b"typed here");
+    lab.press(&[F(2), Char('2')]);
+    lab.assert_shows(&["root@icc-etcd-2"], &["typed here"]);
+    lab.press(&[F(2), Char('1')]);
+    lab.assert_shows(&["root@icc-etcd-1", "typed here"], &[]);
+}
+
+#[test]
 fn the_hint_and_the_shell_name_the_same_member_that_is_still_down() {
     for ms in 60_000..60_020 {
         let mut lab = Lab::new(HEALTHY);

@@ -152,6 +152,14 @@ impl Model {
         self.page == PageId::ByHand && self.pages.by_hand.follows_setup
     }
 
+    /// A recorded shell has no program that would draw it again at the new size.
+    pub(crate) fn set_window(&mut self, size: (u16, u16)) {
+        self.window = size;
+        if self.page == PageId::ByHand && self.replay.is_some() {
+            super::follow_replay(self);
+        }
+    }
+
     pub fn takes_mouse(&self) -> bool {
         !self.mouse.is_off && !self.shows_commands()
     }

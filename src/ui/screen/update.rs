@@ -155,12 +155,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::EngineExited => return on_engine_exited(model),
         Msg::Prompt { id, prompt } => return on_prompt(cx, id, prompt),
 
-        Msg::Resized(columns, rows) => {
-            cx.window = (columns, rows);
-            if cx.page == PageId::ByHand && cx.replay.is_some() {
-                follow_replay(model);
-            }
-        }
+        Msg::Resized(columns, rows) => model.set_window((columns, rows)),
         Msg::Shell(node, bytes) => return pages.by_hand.on_output(cx, &node, &bytes),
         Msg::ShellSilent(node, is_silent) => pages.by_hand.on_silent(cx, &node, is_silent),
         Msg::ShellEnded(node, failure) => {

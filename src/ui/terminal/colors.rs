@@ -10,7 +10,8 @@ use ratatui::{
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Depth {
-    /// GNU screen rounds each shade to one of the named colors, and gray to white. So words get none.
+    /// GNU screen rounds each shade to one of the named colors, and gray to white. So only green,
+    /// red and magenta symbols keep their color.
     Rounded,
     /// xterm's 256 colors, of which only the first 16 depend on the user's palette.
     Indexed,
@@ -73,9 +74,12 @@ impl Depth {
         // No yellow is readable enough for a warning on white, so only its sign and frame have it.
         let is_warning = cell.fg == Color::Yellow;
         let is_word = cell.symbol().chars().all(|c| c.is_ascii() || c.is_alphabetic());
+        let is_pale = is_warning || cell.fg == Color::Cyan;
+        let is_unreadable =
+            if self == Self::Rounded { is_word || is_pale } else { is_word && is_warning };
         if is_reversed || (is_warning && cell.symbol() == "!") {
             cell.set_fg(BLACK).set_bg(Color::Indexed(block)).modifier = Modifier::empty();
-        } else if is_word && (is_warning || self == Self::Rounded) {
+        } else if is_unreadable {
             cell.set_fg(Color::Reset).modifier.remove(Modifier::DIM);
         } else if self != Self::Rounded {
             cell.fg = if self == Self::Rgb { Color::from_u32(rgb) } else { Color::Indexed(index) };

@@ -92,7 +92,7 @@ impl Session {
             None => ActiveTerminal::acquire()?,
         };
         let ActiveTerminal { screen, signals, .. } = self.active.insert(active);
-        model.window = crossterm::terminal::size()?;
+        model.set_window(crossterm::terminal::size()?);
 
         let (messages, inbox) = sync_channel(INBOX_CAPACITY);
         signals.set_listener(messages.clone());

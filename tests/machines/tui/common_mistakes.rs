@@ -160,6 +160,8 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
         explanation: "does not know --ca-file",
     };
     assert_diagnosed(lab, &mut session, &verification);
+    hand_over(&mut session, "do the rest, except Verify");
+    session.wait_longer("the cluster answers you", STEP_TIMEOUT_FACTOR);
     hand_over(&mut session, "do the rest");
     finish_run(session);
 }
