@@ -12,8 +12,8 @@ use std::{
 
 use tempfile::TempDir;
 
-const COMMIT: &str = "94933c56e0dfe5be458f540287b1879db79884b9";
-const FOLDER: &str = "target/baseline/94933c56";
+const COMMIT: &str = "b99f8073bfb7d2991ac22e1646780615fe9e7e07";
+const FOLDER: &str = "target/baseline/b99f8073";
 const LEFT_OUT: &str = "Left out:\n  the setup::baseline tests";
 
 /// The scripts, and a source that consists of a manifest.

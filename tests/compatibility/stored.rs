@@ -9,6 +9,7 @@ mod v0_4;
 mod v0_5;
 mod v0_6;
 mod v0_6_lab;
+mod v0_7;
 
 use std::{
     fs,
@@ -144,7 +145,7 @@ fn screen(model: &Model) -> String {
 
 #[test]
 fn a_backups_metadata_loses_nothing() {
-    for version in ["0.5", "0.6"] {
+    for version in ["0.5", "0.6", "0.7"] {
         let stored = text(format!("tests/fixtures/{version}/operator/backup.json").as_ref());
         let new = serde_json::to_value(serde_json::from_str::<Metadata>(&stored).unwrap()).unwrap();
         assert!(says_all(&new, &serde_json::from_str(&stored).unwrap()), "{version}: {new}");

@@ -576,10 +576,13 @@ fn baseline() -> Vec<Test> {
         baseline::it_replays_a_new_log_and_its_saved_plan_is_applied => installed(3),
         baseline::its_cluster_needs_no_restart_and_gets_no_new_rule_or_port => with_ufw(3),
     };
-    tests.extend(tests! { tui: student::a_lab_that_the_baseline_has_begun_continues => image(), });
-    if std::env::var_os("QUORATE_PREVIOUS").is_some() {
-        tests.extend(tests! { tui:
-            any_order::a_lab_of_the_previous_release_continues_and_its_report_verifies => bare(3),
+    tests.extend(tests! { tui:
+        any_order::a_lab_of_the_baseline_continues_and_its_report_verifies => bare(3),
+    });
+    if super::setup::baseline::previous_program().is_some() {
+        tests.extend(tests! { tui: student::a_lab_from_before_the_baseline_continues => image(), });
+        tests.extend(tests! { setup:
+            baseline::the_release_before_replays_a_new_log_and_its_saved_plan_is_applied => installed(3),
         });
     }
     tests.extend(super::advice::consent_tests_of(&program));

@@ -102,3 +102,16 @@ fn create_private(folder: &Path) -> std::io::Result<()> {
 fn now_unix() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_of_version_0_7_is_read() {
+        let folder = tempfile::tempdir().unwrap();
+        let read = || LoginHistory::read(folder.path(), "node", b"");
+        fs::copy("tests/fixtures/0.7/login.json", read().file).unwrap();
+        assert!(read().outcomes.into_values().eq([Outcome::Works]));
+    }
+}

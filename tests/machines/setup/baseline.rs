@@ -29,6 +29,11 @@ pub(crate) fn program() -> Option<PathBuf> {
     env::var_os("QUORATE_BASELINE").map(PathBuf::from)
 }
 
+/// The release before the baseline.
+pub(crate) fn previous_program() -> Option<PathBuf> {
+    env::var_os("QUORATE_PREVIOUS").map(PathBuf::from)
+}
+
 fn timed_up(lab: &Lab, program: &Path) -> Duration {
     timed(lab, program, &["up"])
 }
@@ -144,8 +149,16 @@ pub(crate) fn its_cluster_needs_no_restart_and_gets_no_new_rule_or_port(lab: &La
 }
 
 pub(crate) fn it_replays_a_new_log_and_its_saved_plan_is_applied(lab: &Lab) {
+    exchange_plan_and_log(lab, &program().expect("a baseline"));
+}
+
+pub(crate) fn the_release_before_replays_a_new_log_and_its_saved_plan_is_applied(lab: &Lab) {
+    exchange_plan_and_log(lab, &previous_program().expect("an older build"));
+}
+
+fn exchange_plan_and_log(lab: &Lab, older: &Path) {
     let baseline = |args: &[&str]| {
-        let mut command = Command::new(program().expect("a baseline"));
+        let mut command = Command::new(older);
         let output = command.args(args).env("QUORATE_STATE", lab.state()).output().expect("a run");
         assert!(output.status.success(), "{output:?}");
         String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()

@@ -139,9 +139,9 @@ pub(crate) fn quorate_finishes_a_setup_that_reached_its_quorum_between_two_visit
     assert_credits(lab, &report(&setup.university), &setup.credits);
 }
 
-pub(crate) fn a_lab_of_the_previous_release_continues_and_its_report_verifies(lab: &Lab) {
+pub(crate) fn a_lab_of_the_baseline_continues_and_its_report_verifies(lab: &Lab) {
     let mut university = University::prepare(lab);
-    university.program = env::var_os("QUORATE_PREVIOUS").expect("an older build").into();
+    university.program = crate::setup::baseline::program().expect("a baseline");
     let previous = university.program.clone();
     let mut setup = Setup::begin(lab, university);
     for node in [0, 0, 1, 1, 1] {

@@ -177,8 +177,9 @@ fn assert_report_counts_all_visits(lab: &Lab) {
     lab.quorate(&["report", "--verify", &file]).assert_exit(0);
 }
 
-pub(crate) fn a_lab_that_the_baseline_has_begun_continues(lab: &Lab) {
-    let (older, dir) = (baseline::program().expect("a baseline"), lab.dir().display().to_string());
+pub(crate) fn a_lab_from_before_the_baseline_continues(lab: &Lab) {
+    let older = baseline::previous_program().expect("an older build");
+    let dir = lab.dir().display().to_string();
     let environment = [("QUORATE_STATE", lab.state())];
     let mut command = Command::new(&older);
     command.args(["practice", "up", "--yes", "--machines", "3", "--student", "Ada Lovelace"]);
