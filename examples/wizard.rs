@@ -3,8 +3,9 @@
 
 use std::{
     io::{self, Write},
+    net::SocketAddr,
     sync::{Arc, Mutex, PoisonError},
-    time::UNIX_EPOCH,
+    time::{Duration, UNIX_EPOCH},
 };
 
 use quorate::{
@@ -15,9 +16,8 @@ use quorate::{
         engine::{ConnectFailure, Connection, Connector},
         practice,
         ssh::{
-            Cancel,
+            ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream,
             connect::{AuthMethod, RootAccess},
-            scripted::ScriptedHost,
         },
     },
     ui::{
@@ -54,9 +54,29 @@ impl Connector for FakeConnector {
             return Err(Box::new(ConnectFailure { reason, retryable: true, finding }));
         }
 
-        let host = Box::new(ScriptedHost::default().expect("survey", 0, &current_survey(member)));
+        let host = Box::new(FakeHost { survey: current_survey(member) });
         let (user, root) = ("ops".to_owned(), RootAccess::Sudo);
         Ok(Connection { host, user, auth_method: AuthMethod::NotRequired, root })
+    }
+}
+
+/// The wizard's only script is the survey.
+struct FakeHost {
+    survey: String,
+}
+
+impl Host for FakeHost {
+    fn run(
+        &mut self,
+        _: &[Call<'_>],
+        _: &mut dyn FnMut(usize, Stream, &str),
+    ) -> Result<Vec<ScriptOutput>, HostError> {
+        let (stdout, stderr) = (self.survey.clone(), String::new());
+        Ok(vec![ScriptOutput { status: 0, stdout, stderr, duration: Duration::ZERO }])
+    }
+
+    fn dial(&mut self, to: SocketAddr, _: Duration) -> Result<Box<dyn ByteStream + '_>, HostError> {
+        Err(HostError::Unreachable { to, reason: "not a machine".to_owned() })
     }
 }
 

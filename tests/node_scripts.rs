@@ -337,7 +337,14 @@ fn add_exports(scripts: &mut Scripts, node: &NodeContext<'_>, surveyed: &Surveye
     let name = &node.member.name;
     let (files, surveys) =
         ([(name.clone(), node.files.clone())], [(name.clone(), surveyed.clone())]);
-    let text = shell_script::as_sh(node.cluster, &files.into(), &surveys.into(), Basis::Surveyed);
+    let text = shell_script::as_sh(
+        "cluster.toml".as_ref(),
+        None,
+        node.cluster,
+        &files.into(),
+        &surveys.into(),
+        Basis::Surveyed,
+    );
     let checks = text.split("holds() {\n").filter_map(|rest| rest.split_once("}\nproof "));
     scripts.add("exported-check", checks.map(|(check, _)| Script::new(check)));
     scripts.add("exported", [Script::new(&text)]);

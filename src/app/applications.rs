@@ -26,6 +26,7 @@ use super::{
     machines::ensure_readable,
 };
 use crate::{
+    base::input_file::real_path,
     cluster::{ClusterName, EtcdVersion, MemberName},
     logic::{
         connect::{
@@ -166,7 +167,7 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
     let Certified { set, certificate, way_in, mut follow_ups, lacks_pair } = certified;
     let version = oldest_version(loaded, proof.as_ref());
 
-    let hosts = client_status::addresses(&members);
+    let hosts = hosts::addresses(&members);
     let install_dir = request.install_dir.or_else(|| before?.install_dir.clone());
     let settings = Settings {
         client: &client,
@@ -349,7 +350,7 @@ fn resolve(path: &Path) -> PathBuf {
         } else {
             resolved.push(part);
         }
-        fs::canonicalize(&resolved).unwrap_or(resolved)
+        real_path(&resolved)
     })
 }
 

@@ -12,6 +12,7 @@ pub mod sorting;
 
 use std::{
     fs,
+    net::IpAddr,
     path::{Path, PathBuf},
 };
 
@@ -21,9 +22,10 @@ use self::{
     folder_scan::{UnreadableFolder, next_request_dir},
     renewal::{DAY_SECS, RenewalError},
 };
-use super::{Exit, FailedTo, Result, cluster_file::LoadedCluster};
+use super::{Exit, FailedTo, Result, cluster_file::LoadedCluster, lock_file};
 use crate::{
-    cluster::{Member, TlsPaths},
+    base::input_file::real_path,
+    cluster::{Member, TlsPaths, extra_name::ExtraName, url::Url},
     event::words::count,
     logic::findings::{Key, found, values},
     pki::{
@@ -112,7 +114,7 @@ pub(crate) fn issue(
     new_ca: bool,
 ) -> Result<IssuedFiles> {
     fs::create_dir_all(into).failed_to(format!("create {}", into.display()))?;
-    let folder = fs::canonicalize(into).unwrap_or_else(|_| into.to_owned());
+    let folder = real_path(into);
     let now = Timestamp::now().as_second();
 
     let ca = &loaded.cluster.tls.ca;
@@ -124,8 +126,7 @@ pub(crate) fn issue(
 
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder: &folder, new_ca };
     let old = pairs_before_client_ca(loaded, &wanted);
-    let issued =
-        wanted.reissue(&OldCertificates::read(&old), &super::enable_tls::names(loaded), now, days);
+    let issued = wanted.reissue(&OldCertificates::read(&old), &member_names(loaded), now, days);
     let Issued { set, ca_keys } = issued.map_err(|error| CertificateError::issue(loaded, error))?;
 
     if !old.is_empty() {
@@ -134,6 +135,18 @@ pub(crate) fn issue(
     }
     let written = write_with_subfolders(&set, into)?;
     Ok(IssuedFiles { written, ca_keys, has_new_client_ca: is_company_ca })
+}
+
+/// The names for new members' certificates: those from the file, and in a cluster's first ones also
+/// the host names under which the members advertise themselves.
+pub(super) fn member_names(loaded: &LoadedCluster) -> impl Fn(&Member) -> Vec<ExtraName> {
+    let listing = lock_file::listing(loaded);
+    let members = if listing.lacks_certificates { listing.members } else { Vec::new() };
+    let urls = members.iter().flat_map(|member| member.client_urls.iter().chain(&member.peer_urls));
+    let hosts = urls.filter_map(|url| Some(Url::parse(url)?.host));
+    let advertised = hosts.filter(|host| host.parse::<IpAddr>().is_err());
+    let advertised: Vec<_> = advertised.filter_map(|host| host.parse().ok()).collect();
+    move |member| [loaded.certificate_names(member), advertised.clone()].concat()
 }
 
 fn write_with_subfolders(set: &Set, into: &Path) -> Result<Vec<PathBuf>> {

@@ -13,7 +13,7 @@ use super::{
     user_files::{near_match, parse_path},
 };
 use crate::{
-    base::input_file::{FileKind, read_text},
+    base::input_file::{FileKind, read_text, real_path},
     cluster::{Cluster, Digest, Member, MemberName, file::FileError},
     logic::{script::quote, spec::Spec},
     runtime::{engine::vault::key_gaps::StandIns, history::known, practice},
@@ -123,7 +123,7 @@ fn locate(argument: Option<&str>) -> Result<(PathBuf, Option<String>)> {
             (file, Some(format!("no ./{CLUSTER_FILE}, so using the practice machines{hint}")))
         }
     };
-    Ok((fs::canonicalize(&file).unwrap_or(file), note))
+    Ok((real_path(&file), note))
 }
 
 /// Like [`find`], for the path of a cluster file.
@@ -151,7 +151,7 @@ impl LoadedCluster {
     /// Names this cluster in an advised command, quoted for a shell. Its name can lead to another
     /// copy of its folder; then this is the path that the user typed, or else that of the file.
     pub(crate) fn argument(&self) -> String {
-        let file = fs::canonicalize(&self.file).unwrap_or_else(|_| self.file.clone());
+        let file = real_path(&self.file);
         let leads_here = |word: &&str| locate(Some(word)).is_ok_and(|(found, _)| found == file);
         let mut words = [self.cluster.name.as_str()].into_iter().chain(self.typed.as_deref());
         words.find(leads_here).map_or_else(|| self.file_argument(), |word| quote(word).into_owned())

@@ -9,7 +9,11 @@ use std::{
 use itertools::Itertools;
 
 use super::cluster_file::{self, CLUSTER_FILE};
-use crate::{base::sanitize, cluster::ClusterName, runtime::history::known};
+use crate::{
+    base::{input_file::real_path, sanitize},
+    cluster::ClusterName,
+    runtime::history::known,
+};
 
 pub(crate) struct ListedCluster {
     pub name: ClusterName,
@@ -89,5 +93,5 @@ fn in_folder(dir: &Path) -> Option<ListedCluster> {
 }
 
 pub(super) fn canonical(file: PathBuf) -> PathBuf {
-    fs::canonicalize(&file).unwrap_or(file)
+    real_path(&file)
 }

@@ -6,7 +6,7 @@ use std::{
     fs::File,
     io::{self, ErrorKind, Read},
     os::unix::fs::{FileExt, FileTypeExt, OpenOptionsExt},
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 use rustix::fs::OFlags;
@@ -23,6 +23,11 @@ const FLAGS: OFlags = OFlags::NONBLOCK;
 const KIB: u64 = 1 << 10;
 const MIB: u64 = 1 << 20;
 const GIB: u64 = 1 << 30;
+
+/// Resolves links and `..`. A path that leads nowhere stays as it is.
+pub(crate) fn real_path(path: &Path) -> PathBuf {
+    path.canonicalize().unwrap_or_else(|_| path.to_owned())
+}
 
 /// What a file is expected to be. `docs/commands.md` lists the limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

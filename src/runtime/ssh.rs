@@ -1,6 +1,6 @@
 //! Runs scripts on nodes. The engine depends only on the [`Host`] trait.
 //!
-//! [`ssh_host`] implements the trait over SSH, and [`scripted`] is a mock for tests.
+//! [`ssh_host`] implements the trait over SSH, and `scripted` is a mock for unit tests.
 
 pub mod aliases;
 mod auth;
@@ -26,7 +26,8 @@ pub mod pool;
 pub mod prompt;
 mod proxy;
 mod script_runner;
-pub mod scripted;
+#[cfg(test)]
+pub(crate) mod scripted;
 mod session;
 pub mod shell;
 mod socket;

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, io, path::Path};
 
-use super::hosts::{self, Hosts};
+use super::hosts::{self, addresses};
 use crate::{
     app::cluster_file::LoadedCluster,
     logic::connect::{
@@ -64,10 +64,6 @@ fn read_cas_from_folder(loaded: &LoadedCluster, connection: &mut Connection) {
     cas.extend(loaded.etcd.client_ca.iter().flat_map(|path| content(path)));
     let chain = content(&connection.folder.join(format!("{}.crt", connection.client.file_stem())));
     connection.way_in.issuer = trust::signers(&cas, &chain).pop_first();
-}
-
-pub(super) fn addresses(hosts: &Hosts) -> BTreeSet<String> {
-    hosts.iter().map(|(_, host)| host.clone()).collect()
 }
 
 fn requirements(loaded: &LoadedCluster, read: &ReadFile<'_>) -> Requirements {

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, path::Path};
 
-use super::{client_status::addresses, hosts};
+use super::hosts::{self, addresses};
 use crate::{
     app::{cluster_file::LoadedCluster, copied_folder::neighbors},
     cluster::ClusterName,

@@ -1,6 +1,6 @@
 //! Where applications find the members.
 
-use std::net::SocketAddr;
+use std::{collections::BTreeSet, net::SocketAddr};
 
 use crate::{
     app::{cluster_file::LoadedCluster, lock_file},
@@ -14,6 +14,10 @@ use crate::{
 
 /// Each member with a `host:port`.
 pub(super) type Hosts = Vec<(MemberName, String)>;
+
+pub(super) fn addresses(hosts: &Hosts) -> BTreeSet<String> {
+    hosts.iter().map(|(_, host)| host.clone()).collect()
+}
 
 /// The client ports. For a member without TLS, that is the one it has after the move to TLS.
 pub(super) fn for_clients(loaded: &LoadedCluster) -> Hosts {

@@ -93,8 +93,7 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     let text = if args.form == Some(PlanFormat::Sh) {
         let file = path::absolute(&loaded.file)?;
         let jump = loaded.jump.as_deref();
-        let script =
-            shell_script::as_sh_for_file(&file, jump, cluster, node_files, &surveys, basis);
+        let script = shell_script::as_sh(&file, jump, cluster, node_files, &surveys, basis);
         warn(url_login::commit_warning("the script", &script))?;
         script
     } else {

@@ -5,22 +5,17 @@ use serde::{Deserialize, Serialize};
 use super::Keep;
 use crate::cluster::{ClusterId, MemberName};
 
-/// The source of both the command in a remedy and the button on the screen.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The source of both the command in a remedy and the button on the screen. Fixes that are equally
+/// urgent are tried in this order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, strum::EnumDiscriminants)]
 #[serde(tag = "kind", rename_all = "snake_case")]
+#[strum_discriminants(
+    name(FixKind),
+    doc = "A [`Fix`] without its arguments, as the catalog and the menus name it.",
+    derive(PartialOrd, Ord, Deserialize),
+    serde(rename_all = "kebab-case")
+)]
 pub enum Fix {
-    Up,
-    Renew,
-    Recover,
-    Restore,
-    Compact,
-    EnableTls,
-    TakeOver {
-        nodes: Vec<MemberName>,
-    },
-    MoveAside {
-        nodes: Vec<MemberName>,
-    },
     /// End an earlier attempt on these nodes, and set the cluster up.
     StartOver {
         nodes: Vec<MemberName>,
@@ -28,6 +23,33 @@ pub enum Fix {
         is_unused: bool,
     },
     Keep(Keep),
+    Adopt {
+        cluster: ClusterId,
+    },
+    AcceptHostKeys,
+    EnableTls,
+    IssueCertificates,
+    /// Fetch the root user's pair from the nodes.
+    CopyRootUser,
+    Compact,
+    TakeOver {
+        nodes: Vec<MemberName>,
+    },
+    NewCa,
+    Renew,
+    RootUser,
+    Up,
+    /// Bring a connected application's files up to date.
+    Connect,
+    Backup,
+    Recover,
+    Restore,
+    MoveAside {
+        nodes: Vec<MemberName>,
+    },
+    Replace {
+        node: MemberName,
+    },
     /// `file` is quoted for a shell. `gone` has names or IDs, also those that were left out before.
     RestoreWithout {
         file: String,
@@ -36,59 +58,11 @@ pub enum Fix {
     RecoverWithout {
         gone: Vec<String>,
     },
-    Replace {
-        node: MemberName,
-    },
     Restart,
     /// `member` is the name or the ID of a member that is not in the cluster file.
     Remove {
         member: String,
     },
-    Adopt {
-        cluster: ClusterId,
-    },
-    AcceptOlderFile,
-    AcceptHostKeys,
-    NewCa,
-    RootUser,
-    /// Fetch the root user's pair from the nodes.
-    CopyRootUser,
-    IssueCertificates,
-    RequestCertificates,
-    /// Bring a connected application's files up to date.
-    Connect,
-    Backup,
-    Reset,
-}
-
-/// A [`Fix`] without its arguments, as the catalog and the menus name it. The order is the one in
-/// which to try fixes that are equally urgent.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum FixKind {
-    StartOver,
-    Keep,
-    Adopt,
-    AcceptHostKeys,
-    EnableTls,
-    IssueCertificates,
-    CopyRootUser,
-    Compact,
-    TakeOver,
-    NewCa,
-    Renew,
-    RootUser,
-    Up,
-    Connect,
-    Backup,
-    Recover,
-    Restore,
-    MoveAside,
-    Replace,
-    RestoreWithout,
-    RecoverWithout,
-    Restart,
-    Remove,
     AcceptOlderFile,
     RequestCertificates,
     Reset,
@@ -146,34 +120,7 @@ impl Fix {
     }
 
     pub fn kind(&self) -> FixKind {
-        match self {
-            Self::Up => FixKind::Up,
-            Self::Renew => FixKind::Renew,
-            Self::Recover => FixKind::Recover,
-            Self::Restore => FixKind::Restore,
-            Self::Compact => FixKind::Compact,
-            Self::EnableTls => FixKind::EnableTls,
-            Self::TakeOver { .. } => FixKind::TakeOver,
-            Self::MoveAside { .. } => FixKind::MoveAside,
-            Self::StartOver { .. } => FixKind::StartOver,
-            Self::Keep(_) => FixKind::Keep,
-            Self::RestoreWithout { .. } => FixKind::RestoreWithout,
-            Self::RecoverWithout { .. } => FixKind::RecoverWithout,
-            Self::Replace { .. } => FixKind::Replace,
-            Self::Restart => FixKind::Restart,
-            Self::Remove { .. } => FixKind::Remove,
-            Self::Adopt { .. } => FixKind::Adopt,
-            Self::AcceptOlderFile => FixKind::AcceptOlderFile,
-            Self::AcceptHostKeys => FixKind::AcceptHostKeys,
-            Self::NewCa => FixKind::NewCa,
-            Self::RootUser => FixKind::RootUser,
-            Self::CopyRootUser => FixKind::CopyRootUser,
-            Self::IssueCertificates => FixKind::IssueCertificates,
-            Self::RequestCertificates => FixKind::RequestCertificates,
-            Self::Connect => FixKind::Connect,
-            Self::Backup => FixKind::Backup,
-            Self::Reset => FixKind::Reset,
-        }
+        self.into()
     }
 
     /// Whether it is a run of `up` with the user's consent to replace files or data.

@@ -27,22 +27,12 @@ const WORKSTATION: &str = include_str!("shell_script/workstation.sh");
 const FRAME: &str = include_str!("shell_script/frame.sh");
 const RUN_STEPS: &str = include_str!("shell_script/run.sh");
 
-/// Renders the script that sets up the cluster.
+/// Renders the script that sets up the cluster in `file`, which may have a `jump` host.
 ///
 /// Members without files or facts are skipped. The script reads each key from
 /// [`crate::logic::script::LocalFile::path`] at run time, so the paths should be absolute. A key's
 /// size and digest must include a final newline, because it is sent in a here-document.
 pub fn as_sh(
-    cluster: &Cluster,
-    node_files: &BTreeMap<MemberName, NodeFiles>,
-    surveys: &BTreeMap<MemberName, SurveyedNode>,
-    basis: Basis,
-) -> String {
-    as_sh_for_file(Path::new("cluster.toml"), None, cluster, node_files, surveys, basis)
-}
-
-/// Like [`as_sh`], for the cluster file at `file`, which may have a `jump` host.
-pub fn as_sh_for_file(
     file: &Path,
     jump: Option<&str>,
     cluster: &Cluster,

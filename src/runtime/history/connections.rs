@@ -1,7 +1,7 @@
 //! The applications that `quorate connect` has written files for, in a file beside the cluster file.
 
 use std::{
-    fs, io,
+    io,
     path::{Component, Path, PathBuf},
 };
 
@@ -84,8 +84,7 @@ fn cluster_dir(cluster_file: &Path) -> &Path {
 
 /// `..` leaves the folder that a link leads to.
 fn real_cluster_dir(cluster_file: &Path) -> PathBuf {
-    let dir = cluster_dir(cluster_file);
-    fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned())
+    input_file::real_path(cluster_dir(cluster_file))
 }
 
 fn relative(folder: &Path, cluster_file: &Path) -> PathBuf {
@@ -130,6 +129,8 @@ fn describe(cluster_file: &Path, error: &dyn std::fmt::Display) -> io::Error {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
     use crate::logic::{connect::ClientAccess, spec::Application};
 

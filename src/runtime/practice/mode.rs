@@ -14,6 +14,7 @@ use super::{
     lab_dir::{LabDir, caller_uid, validate_path},
     namespace, needs_root,
 };
+use crate::base::input_file::real_path;
 
 static CAN_SUDO: LazyLock<bool> =
     LazyLock::new(|| command::run("sh", &["-c", include_str!("mode/can_sudo.sh")]).is_ok());
@@ -84,9 +85,8 @@ pub fn existing_dir() -> PathBuf {
 
 /// Returns `dir` if commands need `--dir` to find its machines, which may not be built yet.
 pub fn custom_dir(dir: &Path) -> Option<&Path> {
-    let resolve = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
     let mut defaults = user_dir().into_iter().chain([existing_dir()]);
-    defaults.all(|default| resolve(&default) != resolve(dir)).then_some(dir)
+    defaults.all(|default| real_path(&default) != real_path(dir)).then_some(dir)
 }
 
 /// The folder in which to start machines: where the caller has some, or else where they can be

@@ -6,7 +6,7 @@ use super::{ByteStream, Call, Host, HostError, ScriptOutput, Stream};
 
 /// Replies in order, and fails the test on an unexpected call or an unused reply.
 #[derive(Debug, Default)]
-pub struct ScriptedHost {
+pub(crate) struct ScriptedHost {
     replies: VecDeque<Reply>,
 }
 
@@ -20,7 +20,7 @@ struct Reply {
 impl ScriptedHost {
     /// Expects a script that contains `part` next, and replies with `status` and `stdout`.
     #[must_use]
-    pub fn expect(mut self, part: &str, status: i32, stdout: &str) -> Self {
+    pub(crate) fn expect(mut self, part: &str, status: i32, stdout: &str) -> Self {
         let output = ScriptOutput {
             status,
             stdout: stdout.to_owned(),
@@ -33,7 +33,6 @@ impl ScriptedHost {
 }
 
 impl Host for ScriptedHost {
-    #[expect(clippy::panic, reason = "a scripted host exists to fail tests")]
     fn run(
         &mut self,
         calls: &[Call<'_>],

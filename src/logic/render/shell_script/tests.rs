@@ -50,7 +50,7 @@ fn script(cluster: &Cluster, release: Release, key: &Path) -> String {
     let name = |m: &Member| m.name.clone();
     let files = cluster.members.iter().map(|m| (name(m), node_files(key))).collect();
     let facts = cluster.members.iter().map(|m| (name(m), Facts::assumed(release).into())).collect();
-    as_sh(cluster, &files, &facts, Basis::Assumed(release))
+    as_sh("cluster.toml".as_ref(), None, cluster, &files, &facts, Basis::Assumed(release))
 }
 
 /// A node with foreign data, settings and files, and a broken dpkg, which is to be reset.

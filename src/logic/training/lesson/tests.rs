@@ -101,6 +101,8 @@ fn quoted_commands_appear_in_the_real_scripts() {
         let passages = match step {
             Step::Preflight => survey::script(&cluster, member).text,
             Step::Verify => shell_script::as_sh(
+                "cluster.toml".as_ref(),
+                None,
                 &cluster,
                 &all_files,
                 &surveys,
