@@ -11,7 +11,8 @@ use crate::shared::commands::root;
 #[derive(Clone)]
 pub(crate) struct Wording {
     pub(crate) key: String,
-    says: String,
+    /// The headline, and its plural if there is one.
+    headlines: Vec<String>,
     pub(crate) remedy: String,
     /// Whether only `quorate explain` prints it.
     pub(crate) is_explanation: bool,
@@ -30,7 +31,8 @@ impl Wording {
 
     /// The remedy's line, if `output` has it below the headline.
     pub(crate) fn find_in<'a>(&self, output: &'a str) -> Option<&'a str> {
-        let mut below = output.lines().skip_while(|line| !contains_template(line, &self.says));
+        let is_headline = |line| self.headlines.iter().any(|says| contains_template(line, says));
+        let mut below = output.lines().skip_while(|line| !is_headline(line));
         below.find(|line| self.is_remedy(line))
     }
 
@@ -85,7 +87,7 @@ fn of_entry(entry: &Value) -> Vec<Wording> {
         let mut wording = of_layers(id, format!("{id}/{name}"), &layers);
         // It has the headline of any other variant.
         if variant.get("combines").is_some() && variant.get("says").is_none() {
-            wording.says.clear();
+            wording.headlines = vec![String::new()];
         }
         wordings.push(wording);
     }
@@ -94,8 +96,10 @@ fn of_entry(entry: &Value) -> Vec<Wording> {
 
 /// Each message comes from the first layer that has it. A borrowed remedy is left empty.
 fn of_layers(id: &str, key: String, layers: &[Option<&Value>]) -> Wording {
-    let says = layers.iter().flatten().find_map(|layer| layer.get("says")?.as_str());
-    let says = says.expect("a headline").to_owned();
+    let layer =
+        layers.iter().flatten().find(|layer| layer.get("says").is_some()).expect("a headline");
+    let headlines = ["says", "plural"].into_iter().filter_map(|field| layer.get(field)?.as_str());
+    let headlines = headlines.map(str::to_owned).collect();
 
     let source = layers.iter().enumerate().find_map(|(depth, layer)| {
         let text = |field| (*layer)?.get(field)?.as_str();
@@ -106,5 +110,11 @@ fn of_layers(id: &str, key: String, layers: &[Option<&Value>]) -> Wording {
         }
     });
     let (owner, remedy) = source.expect("a remedy");
-    Wording { owner: owner.to_owned(), remedy: remedy.to_owned(), key, says, is_explanation: false }
+    Wording {
+        owner: owner.to_owned(),
+        remedy: remedy.to_owned(),
+        key,
+        headlines,
+        is_explanation: false,
+    }
 }
