@@ -36,7 +36,7 @@ impl ListedCluster {
     pub(crate) fn new(name: ClusterName, file: PathBuf) -> Self {
         let folder = if matches!(file.try_exists(), Ok(false)) {
             Folder::Deleted
-        } else if known::file_of(name.as_str()).is_some_and(|known| canonical(known) == file) {
+        } else if known::file_of(name.as_str()).is_some_and(|known| real_path(&known) == file) {
             Folder::Known
         } else {
             Folder::New
@@ -63,7 +63,7 @@ impl ListedCluster {
 /// then the new ones in subfolders.
 pub(crate) fn all() -> Vec<ListedCluster> {
     let known = known::all().into_iter();
-    let known = known.map(|(name, file)| ListedCluster::new(name, canonical(file)));
+    let known = known.map(|(name, file)| ListedCluster::new(name, real_path(&file)));
     let entries = fs::read_dir(".").into_iter().flatten().flatten();
     let below = entries.map(|entry| entry.path()).sorted().filter_map(|dir| in_folder(&dir));
 
@@ -90,8 +90,4 @@ fn in_folder(dir: &Path) -> Option<ListedCluster> {
         Err(_) => file.parent()?.file_name()?.to_str()?.parse().ok()?,
     };
     Some(ListedCluster::new(name, file))
-}
-
-pub(super) fn canonical(file: PathBuf) -> PathBuf {
-    real_path(&file)
 }

@@ -20,7 +20,7 @@ use super::{
     machines::options_if_all_off,
 };
 use crate::{
-    base::units::relative_time,
+    base::{input_file::real_path, units::relative_time},
     cluster::ClusterName,
     event::{Ended, Intent, RunState, Step},
     logic::{
@@ -242,7 +242,7 @@ fn list_clusters(options: &Options) -> Vec<ListedCluster> {
     };
     clusters.retain(|cluster| cluster.folder != Folder::Deleted || !was_practice(&cluster.name));
 
-    let file = cluster_list::canonical(options.dir.join(CLUSTER_FILE));
+    let file = real_path(&options.dir.join(CLUSTER_FILE));
     let is_listed = |cluster: &ListedCluster| {
         cluster.folder == Folder::Known
             && (cluster.file == file || cluster.name.as_str() == "practice")
