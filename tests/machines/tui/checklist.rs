@@ -237,8 +237,10 @@ pub(super) fn fill_blanks_if_editing(session: &mut Session, command: &[String]) 
     if !command.concat().contains("nano ") {
         return;
     }
-    session.wait_until("nano at its full size", STEP_TIMEOUT_FACTOR, |screen| {
-        rows(screen).last().is_some_and(|row| row.starts_with("^X Exit"))
+    // The note comes with the first check after quorate has supplied the file, which can be later than the command.
+    session.wait_until("the note, and nano at its full size", STEP_TIMEOUT_FACTOR, |screen| {
+        screen.contains("Replace __NAME__")
+            && rows(screen).last().is_some_and(|row| row.starts_with("^X Exit"))
     });
 
     let note = checklist_rows(&session.text()).join(" ");
