@@ -37,7 +37,7 @@ use super::{
 };
 
 /// The placeholders that stand for whole commands.
-const COMMANDS: [&str; 5] = ["command", "commands", "compact", "defragment", "disarm"];
+const COMMANDS: [&str; 6] = ["command", "commands", "compact", "defragment", "disarm", "stop"];
 
 fn full_database() -> Diagnosis {
     let values = [
@@ -129,8 +129,8 @@ fn command_line() -> impl Strategy<Value = String> {
 fn words_by_sh(commands: &str) -> String {
     let preamble = r#"PATH=/nonexistent
         words() { printf '[%s]' "$@"; printf '\n'; }
-        for program in apt-mark chmod chown dpkg echo etcdctl findmnt ip journalctl kill mount mv \
-            sysctl systemctl timedatectl; do alias "$program=words $program"; done
+        for program in apt-mark chattr chmod chown dpkg echo etcdctl findmnt ip journalctl kill ls \
+            mount mv restorecon sysctl systemctl timedatectl; do alias "$program=words $program"; done
     "#;
     let script = tempfile::NamedTempFile::new().expect("a file");
     fs::write(&script, format!("{preamble}{}", commands.replace('>', "_"))).expect("a file");

@@ -11,7 +11,7 @@ use crate::{
     },
 };
 
-const RESTART_COMMANDS: &str = "; systemctl reset-failed etcd; systemctl restart etcd";
+const RESTART_COMMANDS: &str = " && systemctl reset-failed etcd && systemctl restart etcd";
 
 impl Case<'_> {
     /// Explains etcd's `error` by a problem with the path that it names.
