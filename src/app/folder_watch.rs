@@ -73,6 +73,6 @@ impl Fingerprint {
 
         let contents = paths.iter().map(|path| input_file::read(path, FileKind::METADATA).ok());
         let files = contents.map(|content| Some(Digest::of(&content?))).collect();
-        Self { files, runs: lock::activity(&cluster.name) }
+        Self { files, runs: lock::activity(&cluster.name, loaded.custom_practice_dir().as_deref()) }
     }
 }

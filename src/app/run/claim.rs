@@ -39,7 +39,8 @@ impl Claim {
         ))?;
 
         let lock = if config.is_mutating() {
-            Some(lock::acquire(name).map_err(LaunchError::Locked)?)
+            let practice_dir = loaded.custom_practice_dir();
+            Some(lock::acquire(name, practice_dir.as_deref()).map_err(LaunchError::Locked)?)
         } else {
             None
         };

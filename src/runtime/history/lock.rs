@@ -3,7 +3,8 @@
 use std::{
     fs::{self, File, OpenOptions},
     io::{self, Write},
-    path::PathBuf,
+    os::unix::ffi::OsStrExt,
+    path::{Path, PathBuf},
     time::SystemTime,
 };
 
@@ -13,9 +14,7 @@ use rustix::{
 };
 
 use super::paths::runs_dir;
-use crate::cluster::ClusterName;
-
-const FILE: &str = ".lock";
+use crate::cluster::{ClusterName, Digest};
 
 /// The lock cannot be acquired. Messages need no prefix.
 #[derive(Debug, thiserror::Error)]
@@ -49,9 +48,18 @@ pub enum Activity {
     Idle(Option<SystemTime>),
 }
 
+/// All sets of practice machines have the same cluster name, so the `--dir` of a further set tells them apart.
+fn file_name(practice_dir: Option<&Path>) -> String {
+    match practice_dir {
+        Some(dir) => format!(".lock-{}", Digest::of(dir.as_os_str().as_bytes()).short()),
+        None => ".lock".to_owned(),
+    }
+}
+
 /// Reads the holder's process ID, because a test of the lock itself could make a run fail to get it.
-pub fn activity(cluster: &ClusterName) -> Activity {
-    let Ok(path) = runs_dir(cluster).map(|dir| dir.join(FILE)) else { return Activity::Idle(None) };
+pub fn activity(cluster: &ClusterName, practice_dir: Option<&Path>) -> Activity {
+    let Ok(dir) = runs_dir(cluster) else { return Activity::Idle(None) };
+    let path = dir.join(file_name(practice_dir));
     let holder = fs::read_to_string(&path).ok().and_then(|text| text.parse::<u32>().ok());
     let holder = holder.and_then(|id| Pid::from_raw(id.try_into().ok()?));
     if holder.is_some_and(|pid| test_kill_process(pid).is_ok()) {
@@ -64,12 +72,12 @@ pub fn activity(cluster: &ClusterName) -> Activity {
 ///
 /// # Errors
 /// If another process has the lock, or the lock file cannot be used.
-pub fn acquire(cluster: &ClusterName) -> Result<RunLock, LockError> {
+pub fn acquire(cluster: &ClusterName, practice_dir: Option<&Path>) -> Result<RunLock, LockError> {
     let io = |path: &PathBuf, error| LockError::Io { path: path.clone(), error };
     let dir =
         runs_dir(cluster).map_err(|error| io(&PathBuf::from("the state directory"), error))?;
     fs::create_dir_all(&dir).map_err(|error| io(&dir, error))?;
-    let path = dir.join(FILE);
+    let path = dir.join(file_name(practice_dir));
     let file = OpenOptions::new().create(true).truncate(false).write(true).open(&path);
     let file = file.map_err(|error| io(&path, error))?;
     match flock(&file, FlockOperation::NonBlockingLockExclusive) {

@@ -45,8 +45,8 @@ pub enum Error {
     },
     /// An option conflicts with the existing machines.
     #[error(
-        "{setting} of the existing machines is {existing}, not {requested}; run `{}` \
-         first, or choose another --dir and --subnet",
+        "{setting} of the existing machines is {existing}, not {requested}; to keep the machines in \
+         {dir}, choose another --dir and --subnet; to replace them, first run `{}`",
         advised_command(Some("delete"), dir)
     )]
     SettingConflict { dir: PathBuf, setting: &'static str, existing: String, requested: String },

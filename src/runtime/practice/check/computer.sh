@@ -212,11 +212,14 @@ inotify() {
 }
 
 addresses() {
-  if [ -z "$conflict" ]; then
-    pass addresses "$subnet/24 is free"
-  else
-    report addresses "$subnet/24 is already in use on $conflict" 'use another network, such as --subnet 10.99.30.0'
-  fi
+  case $conflict in
+    '') pass addresses "$subnet/24 is free" ;;
+    qrt-*)
+      report addresses "$subnet/24 belongs to practice machines in another folder" \
+        'to use those, add their --dir; for a new set, give a new --dir and --subnet'
+      ;;
+    *) report addresses "$subnet/24 is already in use on $conflict" 'use another network, such as --subnet 10.99.30.0' ;;
+  esac
 }
 
 accept_rule='-i qrt-+ -o qrt-+ -j ACCEPT'
