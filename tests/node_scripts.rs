@@ -254,6 +254,7 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
     let etcd = &inputs.etcd;
     scripts.add("inspect", [inspect::script(cluster, facts, etcd, Duration::from_secs(9), true)]);
     scripts.add("readiness", [survey::readiness::script(cluster, member, facts)]);
+    scripts.add("hidden_data", [survey::service::HiddenData::script("kv.service", [].into_iter())]);
     scripts.add("attempt", [survey::attempt::script(cluster, facts)]);
     scripts.add("database", [survey::database_blocks::script("/var/lib/a b".as_ref(), 0)]);
     scripts.add("query", [local_etcd::query_remote(facts, etcd, &[member.address])]);

@@ -233,6 +233,9 @@ fn forecast(cluster: &Cluster, teardown: &Teardown, facts: &mut Facts) {
             .any(|dir| Path::new(dir) == cluster.data_dir.join(name))
     });
     facts.obstacles.stray_data.retain(|dir| !teardown.data_dirs.contains(dir));
+    if let Some(hidden) = facts.queries.hidden_data.found_mut() {
+        hidden.dirs.retain(|dir| !teardown.data_dirs.contains(dir));
+    }
     if teardown.renames_settings {
         facts.settings_lines.clear();
     }

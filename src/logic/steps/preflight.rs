@@ -32,6 +32,7 @@ use crate::{
             listener::Listener,
             obstacles::LocalUnit,
             process::Process,
+            service::HiddenData,
             starter::Starter,
             tools,
         },
@@ -356,6 +357,10 @@ fn data_elsewhere(node: &NodeContext<'_>) -> Option<Diagnosis> {
     if node.inputs.existing.is_some() {
         return None;
     }
+    if let Some(finding) = hidden_data(node) {
+        return Some(finding);
+    }
+
     let facts = node.facts;
     let own = facts.elsewhere.as_ref().map(|other| other.dir.display().to_string());
     // Other findings cover a running etcd's data, and whatever is inside the file's directory.
@@ -363,18 +368,21 @@ fn data_elsewhere(node: &NodeContext<'_>) -> Option<Diagnosis> {
         Some(*dir) != own.as_ref() && !Path::new(dir).starts_with(&node.cluster.data_dir)
     };
     let stray = facts.obstacles.stray_data.iter().filter(is_uncovered);
-    let stray: Vec<_> = stray.collect();
-    if let Some(unit) = facts.obstacles.opaque_unit.as_ref().filter(|_| !stray.is_empty()) {
-        let renames =
-            stray.iter().map(|dir| format!("mv -T {0}/member {0}/member.old", quote(dir)));
-        let command = renames.collect::<Vec<_>>().join(" && ");
-        let values = values!(dir = words::list(&stray), unit = unit, command = command);
-        return Some(node_finding(node, Key::STOPPED_ETCD, values));
-    }
-
     let dirs: Vec<_> = own.iter().filter(|_| facts.running().is_none()).chain(stray).collect();
     (!dirs.is_empty())
         .then(|| node_finding(node, Key::DATA_ELSEWHERE, values!(dir = words::list(&dirs))))
+}
+
+/// Stops at data that a stopped unit may still use.
+fn hidden_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let HiddenData { unit, dirs } = node.facts.queries.hidden_data.found()?;
+    let dirs: Vec<_> =
+        dirs.iter().filter(|dir| !Path::new(dir).starts_with(&node.cluster.data_dir)).collect();
+    let renames = dirs.iter().map(|dir| format!("mv -T {0}/member {0}/member.old", quote(dir)));
+    let disable = format!("systemctl disable {}", quote(unit));
+    let command = renames.chain([disable]).collect::<Vec<_>>().join(" && ");
+    let values = values!(dir = words::list(&dirs), unit = unit, command = command);
+    (!dirs.is_empty()).then(|| node_finding(node, Key::STOPPED_ETCD, values))
 }
 
 fn foreign_files(node: &NodeContext<'_>) -> Option<Diagnosis> {

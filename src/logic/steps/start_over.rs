@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use itertools::Itertools;
+
 use super::configure::{data_dir, env_file};
 use crate::{
     cluster::Cluster,
@@ -35,11 +37,17 @@ impl Teardown {
         if facts.is_unit_started() || facts.has_boot_link {
             units.push(process::UNIT.to_owned());
         }
-        units.dedup();
 
+        // So would the stopped unit of a used cluster, at the next boot.
         let attempt = facts.queries.attempt.found();
+        if attempt.is_some_and(|attempt| !attempt.content.is_unused()) {
+            let stopped = facts.queries.services().filter(|service| service.etcd.pid == 0);
+            let enabled = stopped.filter(|service| service.is_enabled && service.data.is_some());
+            units.extend(enabled.map(|service| service.unit.clone()));
+        }
+
         Self {
-            units,
+            units: units.into_iter().unique().collect(),
             pid: process.filter(|process| process.unit.is_none()).map(|process| process.pid),
             data_dirs: attempt.map(|found| found.data_dirs.clone()).unwrap_or_default(),
             renames_settings: facts.has_settings() && !has_token(cluster, facts),

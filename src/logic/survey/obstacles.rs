@@ -17,8 +17,6 @@ pub struct Obstacles {
     pub other_units: Vec<String>,
     /// Data directories in the usual places, apart from the cluster file's. Like `starters`.
     pub stray_data: Vec<String>,
-    /// A service for etcd whose data directory is unknown. Looked for only if there is stray data.
-    pub opaque_unit: Option<String>,
     /// The mode of `/usr/bin/etcd`, if it is not executable.
     pub not_executable: Option<String>,
     /// Packages held with `apt-mark hold`.
@@ -86,7 +84,6 @@ impl Obstacles {
             ("oldunit", _) => self.unit = Some(LocalUnit::Foreign),
             ("starter", _) => self.starters.extend(Starter::parse(fields)),
             ("other-unit", [unit]) => self.other_units.push((*unit).to_owned()),
-            ("opaque-unit", [unit]) => self.opaque_unit = Some((*unit).to_owned()),
             ("stray-data", path) => self.stray_data.push(path.join(" ")),
             ("notexecutable", [mode]) => self.not_executable = Some((*mode).to_owned()),
             ("hold", [package]) => self.held.push((*package).to_owned()),

@@ -12,7 +12,7 @@ use super::{
     listener::Listener,
     readiness::Readiness,
     response::DataHash,
-    service::Service,
+    service::{HiddenData, Service},
 };
 use crate::event::{TaskId, observation::KnownMember};
 
@@ -40,6 +40,8 @@ pub struct Queries {
     pub service: Answer<Service>,
     /// The node's further units that are stopped, and have data of their own. Asked with `service`.
     pub idle_services: Vec<Service>,
+    /// Asked only if the settings of a stopped unit are unknown.
+    pub hidden_data: Answer<HiddenData>,
     /// The members whose peer ports someone else's running etcd cannot connect to.
     pub silent_peers: Answer<Vec<KnownMember>>,
     /// Asked only before a first setup.

@@ -12,7 +12,7 @@ use super::{
     obstacles::LocalUnit,
     process::{self, Process},
     response::ListedMember,
-    starter::Starter,
+    starter::{self, Starter},
     wal,
 };
 use crate::{
@@ -25,6 +25,7 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Service {
     pub unit: String,
+    pub is_enabled: bool,
     pub user: String,
     /// The working directory.
     pub directory: String,
@@ -44,6 +45,31 @@ pub struct Service {
     pub data_version: Option<EtcdVersion>,
     /// The member list in the database. Read only if etcd does not serve.
     pub stored_members: Option<Vec<KnownMember>>,
+}
+
+/// Data that may belong to a template, a masked unit or a start script, whose settings systemd cannot show.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HiddenData {
+    pub unit: String,
+    pub dirs: Vec<String>,
+}
+
+impl HiddenData {
+    /// Searches the node's disks for any data but that of the `known` units.
+    pub fn script<'a>(unit: &str, known: impl Iterator<Item = &'a Service>) -> Script {
+        let script = Script::builder()
+            .var("unit", unit)
+            .args(known.map(|service| &service.data_dir))
+            .include(starter::FUNCTIONS)
+            .include(include_str!("hidden_data.sh"));
+        script.build().with_timeout(Duration::from_mins(1))
+    }
+
+    pub fn parse(unit: &str, output: &str) -> Option<Self> {
+        let dirs = output.lines().filter_map(|line| line.strip_prefix("stray-data "));
+        let dirs: Vec<_> = dirs.map(str::to_owned).collect();
+        (!dirs.is_empty()).then(|| Self { unit: unit.to_owned(), dirs })
+    }
 }
 
 /// The most units that are read on one node.
@@ -116,6 +142,7 @@ impl Service {
 
         Some(Self {
             unit: etcd.unit.clone()?,
+            is_enabled: value("starts at boot").is_some(),
             user: value("user ")?.to_owned(),
             directory: value("directory ")?.to_owned(),
             version: value("version ").and_then(|version| version.parse().ok()),
@@ -199,6 +226,14 @@ mod tests {
         assert_eq!(service.etcd.wal_dir.as_deref(), Some("/no/home/log"));
         assert_eq!(service.etcd.setting("ETCD_MAX_WALS"), Some("3"));
         assert_eq!((service.data, service.version), (None, None));
+    }
+
+    #[test]
+    fn a_priority_or_a_version_in_the_programs_name_hides_nothing() {
+        for program in ["/usr/bin/ionice -c2 -n 0 /no/etcd", "/bin/taskset 0,1 /no/etcd-v3.5.9"] {
+            let service = read(&format!("{program} --data-dir /no/data"), "");
+            assert_eq!(service.unwrap().data_dir, "/no/data", "{program}");
+        }
     }
 
     #[test]

@@ -19,9 +19,9 @@ command_line() {
         rest = substr(rest, RSTART + RLENGTH)
       }
       count = split(command rest, word)
-      # A shell may come first. After any other program, such as docker, the paths mean something else.
-      for (i = 1; word[i] ~ /^(.*\/)?(sh|bash|env|exec|-c)$|=/; i++) continue
-      if (word[i] !~ /^\/(.*\/)?etcd$/) exit
+      # A shell or a priority may come first. After any other program, such as docker, the paths mean something else.
+      for (i = 1; word[i] ~ /^(.*\/)?(sh|bash|env|exec|nice|ionice|chrt|taskset|numactl)$|^[-0-9]|=/; i++) continue
+      if (word[i] !~ /^\/(.*\/)?etcd(-?v?[0-9][0-9.]*)?$/) exit
       print "process 0 " word[i]
       while (++i <= count) print "process-arg " word[i]
       for (name in value) if (name ~ /^ETCD_/) print "process-env " name "=" value[name]
@@ -63,6 +63,7 @@ echo "user ${user:-root}"
 echo "directory $directory"
 # A member that waits for a quorum runs into the unit's timeout.
 case $(property Result) in success | timeout) ;; *) describe_failure ;; esac
+[ "$(systemctl is-enabled "$unit" 2>/dev/null)" != enabled ] || echo 'starts at boot'
 [ -e "$program" ] || echo 'missing program'
 [ "${user:-root}" = root ] || find "$own/member" ${wal:+"$wal"} ! -user "$user" -printf 'owner %u\n' -quit
 # That user may own the program, so root does not run it.

@@ -1,9 +1,13 @@
+# The program's name, which may have its version.
+etcd_program='etcd(-?v?[0-9][0-9.]*)?'
+
 # runs_etcd [FILE]: whether a line has etcd as its command, or with etcd's own flags.
 runs_etcd() {
   before='^|[;&|(]|(command|ExecStart) *=|@reboot( +[a-z]+)?|(exec|nohup|setsid|sudo|then|do) '
-  grep -Isv '^[[:space:]]*#' "$@" | grep -qE \
-    -e "($before)[[:space:]]*([^[:space:]=]*/)?etcd[[:space:]]*(\$|[&>|;\\\\]|[[:space:]]-|[[:space:]][\$])" \
-    -e "(bin/|[[:space:]\"'])etcd[[:space:]]+--?(name|data-dir|config-file|listen-|initial-|advertise-)"
+  grep -Isv '^[[:space:]]*#' "$@" | sed -e :a -e '/\\$/{N;s/\\\n//;ba' -e '}' | grep -qE \
+    -e "($before)[[:space:]]*([^[:space:]=]*/)?${etcd_program}[[:space:]]*(\$|[&>|;\\\\]|[[:space:]]-|[[:space:]][\$])" \
+    -e "(bin/|[[:space:]\"'])${etcd_program}[[:space:]]+--?(name|data-dir|config-file|listen-|initial-|advertise-)" \
+    -e "(/$etcd_program|[\$][{]?ETCD[A-Z_]*[}]?)[\"']?[[:space:]]+--?(config-file|listen-|advertise-)"
 }
 
 # starts_etcd COMMAND: by itself, or through a script that it names.
@@ -77,8 +81,11 @@ is_usual_unit() {
     grep -qxE 'ExecStart=(/usr/bin/etcd [$]DAEMON_ARGS|/opt/etcd/current/etcd[^-]*)' "$1"
 }
 
-# The line of a unit that starts etcd itself.
-direct_start='^ExecStart=.*/etcd([^[:alnum:]_/.-]|$)'
+# candidate_units FILE…: prints the unit files whose command has etcd in it, or names a script that has.
+candidate_units() {
+  scripts=$(grep -hs '^ExecStart=' "$@" </dev/null | grep -o '/[A-Za-z0-9_./-]*' | sort -u | xargs -r grep -Isl -D skip -d skip etcd)
+  grep -Hs '^ExecStart=' "$@" </dev/null | grep -F -e etcd -e "${scripts:-etcd}" | cut -d : -f 1 | uniq
+}
 
 # find_other_units FOLDER…: prints the stopped services that would run etcd, enabled or not, apart from the usual one.
 find_other_units() {
@@ -86,47 +93,43 @@ find_other_units() {
     shift
     [ ! -d "$folder" ] || set -- "$@" "$folder"/*.service
   done
-  grep -lsE "$direct_start" "$@" </dev/null | while read -r file; do
-    case $file in
-      *@.service) continue ;;
-      */etcd.service) ! is_usual_unit "$file" || continue ;;
-    esac
-    # A link with another name is an alias.
-    [ ! -L "$file" ] || file=$(readlink -f "$file" | grep -F "/${file##*/}") || continue
-    # It may run an unrelated etcd on other ports, whose data must stay where it is.
-    [ "$(systemctl show -p MainPID --value "${file##*/}")" = 0 ] || continue
-    echo "other-unit ${file##*/}"
-  done
-}
-
-# find_opaque_units FOLDER…: prints the services for etcd whose settings systemd cannot show: a template, a masked
-# unit, or one with a start script.
-find_opaque_units() {
-  for folder; do
-    grep -lsE '^ExecStart=.*(etcd|\.sh)' "$folder"/*.service
-  done | while read -r file; do
+  candidate_units "$@" | while read -r file; do
     unit=${file##*/}
-    if is_usual_unit "$file"; then
-      continue
-    elif grep -qE "$direct_start" "$file"; then
-      [ "${unit%@.service}" != "$unit" ] || [ "$(systemctl is-enabled "$unit" 2>/dev/null)" = masked ] || continue
-    else
+    [ "$unit" != etcd.service ] || ! is_usual_unit "$file" || continue
+    grep -qE "^ExecStart=.*/$etcd_program([^[:alnum:]_/.-]|\$)" "$file" ||
       (set -f && starts_etcd "$(grep '^ExecStart=' "$file")") || continue
-    fi
-    echo "opaque-unit $unit"
+    # A link with another name is an alias.
+    [ ! -L "$file" ] || readlink -f "$file" | grep -qF "/$unit" || continue
+    # It may run an unrelated etcd on other ports, whose data must stay where it is.
+    case $unit in
+      *@.service) ! systemctl is-active -q "${unit%.service}*" || continue ;;
+      *) [ "$(systemctl show -p MainPID --value "$unit")" = 0 ] || continue ;;
+    esac
+    echo "other-unit $unit"
   done
 }
 
-# find_stray_data OWN: prints the other data directories near the top of the file system, unless quorate has moved
-# them aside, or a running etcd has locked them. A folder on NFS can hang, and any user can choose a name in /tmp.
+# report_stray_data KNOWN…: reads the paths of databases, and prints their data directories. It leaves out the known
+# ones, those that quorate has moved aside, and those that a running etcd has locked. Any user can choose a name in /tmp.
+report_stray_data() {
+  sort -u | while read -r file; do
+    case $file in */aside.* | *.????????T??????Z* | /var/*/quorate* | *[!A-Za-z0-9_./@-]*) continue ;; esac
+    for known; do
+      # shellcheck disable=SC3013 # dash has it
+      [ ! "$file" -ef "$known/member/snap/db" ] || continue 2
+    done
+    ! flock -sn "$file" true || echo "stray-data ${file%/member/snap/db}"
+  done | head -n 10
+}
+
+# find_stray_data OWN: prints the other data directories near the top of the file system. A folder on NFS can hang.
 find_stray_data() {
   # shellcheck disable=SC2016 # the inner shell expands them
   timeout 3 sh -c 'db=member/snap/db
   for base in /* /usr/local /var/lib/docker/volumes; do
     case $base in /bin | /dev | /lib* | /proc | /run | /sbin | /sys | /usr) continue ;; esac
     for file in "$base"/$db "$base"/*/$db "$base"/*/*/$db "$base"/*/*etcd*/*/$db; do
-      case $file in */aside.* | *.????????T??????Z* | /var/*/quorate* | *[!A-Za-z0-9_./@-]*) continue ;; esac
-      [ ! -f "$file" ] || [ "$file" -ef "$0/$db" ] || ! flock -sn "$file" true || echo "stray-data ${file%/$db}"
+      [ ! -f "$file" ] || echo "$file"
     done
-  done' "$1" | head -n 10
+  done' | report_stray_data "$1"
 }

@@ -187,8 +187,7 @@ else
     /etc/supervisor/*.conf /etc/supervisor/conf.d/*.conf /etc/supervisord.conf /etc/supervisord.d/*.ini \
     /etc/systemd/system/multi-user.target.wants/*.service /etc/systemd/system/default.target.wants/*.service
   find_other_units /etc/systemd/system /usr/local/lib/systemd/system /lib/systemd/system /usr/lib/systemd/system
-  ! find_stray_data "$data" | grep . ||
-    find_opaque_units /etc/systemd/system /usr/local/lib/systemd/system /lib/systemd/system /usr/lib/systemd/system
+  find_stray_data "$data"
 fi
 [ -e /etc/default/etcd ] && grep -e "^$key_list" -e "^$kept_list" /etc/default/etcd
 [ -x /opt/etcd/current/etcd ] && echo "upstream $(readlink /opt/etcd/current)"

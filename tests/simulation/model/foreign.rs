@@ -54,6 +54,7 @@ pub(crate) fn disguise(world: &World, node: MachineIndex, facts: &mut Facts) {
     process.ignores_env_file = true;
     if world.is_expired(node) {
         facts.queries.service = Answer::Found(Service {
+            is_enabled: true,
             unit: "etcd.service".to_owned(),
             user: "root".to_owned(),
             directory: "/".to_owned(),

@@ -25,6 +25,7 @@ fn member(n: u64, dir: &str, has_data: bool) -> Facts {
     );
     let mut facts = Facts::default();
     facts.queries.service = Answer::Found(Service {
+        is_enabled: true,
         data: has_data.then_some(Data::Member(MemberId(n), ClusterId(9))),
         stored_members: has_data.then(|| [1, 2, 3].map(entry).into()),
         ..Service::parse(&output).unwrap()

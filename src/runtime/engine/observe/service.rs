@@ -7,7 +7,7 @@ use crate::{
     event::observation::KnownMember,
     logic::survey::{
         Answer, Facts, peer_ports,
-        service::{self, Service},
+        service::{self, HiddenData, Service},
     },
     runtime::{
         engine::exec::run_one,
@@ -17,9 +17,13 @@ use crate::{
 
 /// Adds the units to `facts`. Call this once etcd has been asked for its status.
 pub(crate) fn read(host: &mut dyn Host, facts: &mut Facts) -> Result<(), HostError> {
-    let mut stopped = Vec::new();
+    let (mut stopped, mut unreadable) = (Vec::new(), None);
     for unit in service::stopped_units(facts) {
-        stopped.push(parse(&run_one(host, &service::script_for(unit, 0))?));
+        let answer = parse(&run_one(host, &service::script_for(unit, 0))?);
+        if answer == Answer::Unknown {
+            unreadable.get_or_insert_with(|| unit.to_owned());
+        }
+        stopped.push(answer);
     }
     stopped.sort_by_key(|unit| unit.found().is_none_or(|unit| unit.data.is_none()));
 
@@ -36,6 +40,12 @@ pub(crate) fn read(host: &mut dyn Host, facts: &mut Facts) -> Result<(), HostErr
     let idle = stopped.iter().filter_map(Answer::found).filter(|unit| unit.data.is_some());
     facts.queries.idle_services = idle.cloned().collect();
     facts.queries.service = main;
+
+    if let Some(unit) = unreadable {
+        let output = run_one(host, &HiddenData::script(&unit, facts.queries.services()))?;
+        facts.queries.hidden_data =
+            HiddenData::parse(&unit, &output).map_or(Answer::Absent, Answer::Found);
+    }
     Ok(())
 }
 
