@@ -116,6 +116,11 @@ fn describe_hindrance(hindrance: &Hindrance) -> Option<String> {
                 "rename the data on {node}, which is a separate cluster's, and restart etcd there"
             )
         }
+        Hindrance::Outsider(node) => {
+            format!(
+                "delete {node} from the cluster file, as it is not a member; you can add it later"
+            )
+        }
         Hindrance::Fault(_) | Hindrance::OtherCertificates { .. } | Hindrance::Other => {
             return None;
         }

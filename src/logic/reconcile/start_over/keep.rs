@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::Surveys;
 use crate::{
     cluster::{
-        Cluster, ClusterId, Login, Member, MemberName,
+        Address, Cluster, ClusterId, Login, Member, MemberName,
         file::etcd::{is_absolute_path, unsafe_path_char},
     },
     event::Severity,
@@ -40,6 +40,8 @@ pub(super) enum Hindrance {
     },
     /// This node has the data of a second cluster.
     Separate(MemberName),
+    /// This node has an etcd of its own, and the cluster does not list it, as after a reinstall.
+    Outsider(MemberName),
     /// A run with `--adopt` gives the reason.
     Other,
 }
@@ -64,7 +66,7 @@ pub(super) fn offer(
     }
 
     let cluster = cluster.ok_or(Hindrance::Other)?;
-    serving_member(surveys, cluster).ok_or(Hindrance::NoQuorum)?;
+    let serving = serving_member(surveys, cluster).ok_or(Hindrance::NoQuorum)?;
     for member in &inputs.cluster.members {
         let facts = &surveys.get(&member.name).ok_or(Hindrance::Other)?.facts;
         if obstacle::clause(member, facts).is_some() {
@@ -88,8 +90,20 @@ pub(super) fn offer(
     }
 
     let mut others = surveys.iter().filter(|(_, node)| !is_member(node));
-    let separate = others.find(|(_, node)| node.facts.owner().is_some());
-    Err(separate.map_or(Hindrance::Other, |(name, _)| Hindrance::Separate(name.clone())))
+    let (name, _) =
+        others.find(|(_, node)| node.facts.owner().is_some()).ok_or(Hindrance::Other)?;
+    let address = inputs
+        .cluster
+        .members
+        .iter()
+        .find(|member| member.name == *name)
+        .map(|member| member.address);
+    let mut urls = serving.members.iter().flat_map(|entry| &entry.peer_urls);
+    if urls.any(|url| Address::in_url(url) == address) {
+        Err(Hindrance::Separate(name.clone()))
+    } else {
+        Err(Hindrance::Outsider(name.clone()))
+    }
 }
 
 /// Whether the certificates in the cluster file lack a CA or a name that the member has now.
