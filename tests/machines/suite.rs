@@ -200,6 +200,7 @@ fn network() -> Vec<Test> {
     tests![network:
         outages::nano_keeps_its_text_for_five_minutes => bare(3),
         outages::nano_keeps_its_text_for_15_seconds => bare(3).gate(),
+        outages::a_shell_survives_behind_a_member_as_jump_host => cluster(3),
         downloads::each_downloader_tries_again => bare(3),
         downloads::a_slow_download_on_this_computer_keeps_the_lock => bare(3),
     ]

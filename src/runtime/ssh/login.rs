@@ -278,10 +278,8 @@ impl SshRoute<'_> {
         };
         let (auth_method, needs) = authenticator.run()?;
         session.finish_login(needs == Needs::User)?;
-        // A jump host may carry a shell, and behind one or a proxy, TCP cannot notice an outage.
-        if depth > 0 {
-            session.keep_for_shell();
-        } else if needs == Needs::User || address.is_none() {
+        // Behind a jump host or a proxy, TCP cannot notice an outage.
+        if needs == Needs::User || address.is_none() {
             session.keep();
         }
         let user = settings.user.clone();
@@ -351,6 +349,8 @@ impl SshRoute<'_> {
         let mut crowded = Vec::new();
         let channel = loop {
             let session = route.session(hop, identity, depth + 1, &crowded)?.session;
+            // If the jump host is a node too, this may be that node's own connection.
+            session.keep_for_shell();
             match session.open(&kind, REQUEST_TIMEOUT) {
                 Err(OpenError::Crowded) if crowded.len() < MAX_CONNECTIONS => crowded.push(session),
                 opened => break opened.map_err(|error| forward_error(error, hop, to))?,

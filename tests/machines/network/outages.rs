@@ -166,6 +166,13 @@ fn edit_from_page<'a>(
     finish_editing(cluster.lab(), N3, &mut shells);
 }
 
+/// The member's own connection is the first to that machine, and then carries the others.
+pub(crate) fn a_shell_survives_behind_a_member_as_jump_host(lab: &Lab) {
+    let mut cluster = Scenario::prepared(lab);
+    cluster.add_line("ssh", &format!("jump = \"{}\"", lab.address(N1)));
+    edit_from_page(&cluster, Route::direct(lab), None, Duration::ZERO);
+}
+
 pub(crate) fn nano_keeps_its_text_for_15_seconds(lab: &Lab) {
     edit_in_lab(lab, OUTAGE);
 }

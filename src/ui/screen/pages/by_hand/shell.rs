@@ -168,6 +168,8 @@ impl ByHand {
             return Vec::new();
         }
 
+        // The end of a silent connection is the first sign of life, but the node is not back.
+        cx.notice.take_if(|_| failure.is_some());
         self.in_shell = false;
         self.is_after_prefix = false;
         self.focus.reset();
