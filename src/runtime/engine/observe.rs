@@ -159,6 +159,9 @@ pub(super) fn check_release_download(
             }
         });
         heartbeat?;
+        if cancel.is_cancelled() {
+            return Err(HostError::Cancelled);
+        }
         if file.is_err() && answer.status == CAN_INSTALL_CA_BUNDLE {
             // The node may reach a source that this computer cannot, once it has installed the bundle.
             return Ok(());

@@ -8,7 +8,7 @@ use std::{
 
 use rustix::{
     io::Errno,
-    process::{Pid, test_kill_process},
+    process::{Pid, getpid, test_kill_process},
 };
 
 use super::{Worker, not_connected};
@@ -61,10 +61,10 @@ fn identity(config: &RunConfig) -> NodeLock {
     NodeLock { run, user: user.unwrap_or_default(), host, cluster: config.cluster.name.clone() }
 }
 
-/// Whether the process of a run on this computer is gone.
+/// Whether another run on this computer is over. A process, such as an open screen, has one run at a time.
 fn has_ended(run: &NodeLock) -> bool {
     let pid = run.run.split('-').nth(1).and_then(|pid| Pid::from_raw(pid.parse().ok()?));
-    pid.is_some_and(|pid| test_kill_process(pid) == Err(Errno::SRCH))
+    pid.is_some_and(|pid| pid == getpid() || test_kill_process(pid) == Err(Errno::SRCH))
 }
 
 fn timeout_for(lock: &NodeLock, holder: &Holder) -> Duration {
