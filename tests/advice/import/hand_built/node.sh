@@ -94,7 +94,9 @@ override_unit() {
 }
 
 write_unit() {
-  printf '%s\n' '[Service]' Type=notify "User=$OWNER" "EnvironmentFile=-$variables" "ExecStart=$programs/etcd $arguments" \
+  # With expired certificates, etcd waits for a quorum. systemd's restart after 90 s would meet a step by chance.
+  if [ "$STATE" = expired ]; then timeout=0; else timeout=90; fi
+  printf '%s\n' '[Service]' Type=notify "TimeoutStartSec=$timeout" "User=$OWNER" "EnvironmentFile=-$variables" "ExecStart=$programs/etcd $arguments" \
     Restart=on-failure RestartSec=5 '[Install]' WantedBy=multi-user.target >"$units/etcd.service"
 }
 
