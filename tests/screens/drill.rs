@@ -51,6 +51,19 @@ fn emit(model: &mut Model, what: Drilled) {
     update(model, Msg::Run(Box::new(Record::new(ms, event))));
 }
 
+#[test]
+fn a_stop_is_not_called_safe_while_other_members_are_out() {
+    let mut model = drill(13_000);
+    assert!(ui_text(&model).contains("you stopped one: safe"), "{}", ui_text(&model));
+    let members = &model.run.drill.as_ref().expect("a drill").members;
+    let others = members.iter().filter(|member| member.stopped.is_none()).take(2);
+    for node in others.map(|member| member.node.clone()).collect::<Vec<_>>() {
+        let down = format!(r#"{{"kind":"member","node":"{node}","up":false,"term":0}}"#);
+        emit(&mut model, serde_json::from_str(&down).expect("an event"));
+    }
+    assert!(ui_text(&model).contains("the quorum is at risk"), "{}", ui_text(&model));
+}
+
 /// The confirmation dialog for stopping a third member.
 pub(crate) fn third_stop_dialog() -> Model {
     let mut model = drill(29_000);

@@ -107,7 +107,7 @@ fn observe_writes(cx: &Context, drill: Option<&DrillState>, down: usize) -> Opti
         !drill.ended && drill.stopped().filter(|member| !member.starting).count() == down
     };
     let Some(drill) = drill.filter(is_down) else {
-        return Some(unobserved("The members did not stay down"));
+        return Some(unobserved("The drill ended before the result was clear"));
     };
 
     let stop_ms = drill.stop_ms?;

@@ -14,7 +14,7 @@ use crate::{
         state::NodeState,
         words::{count, number},
     },
-    logic::run_view::cluster::Role,
+    logic::run_view::cluster::{Member, MemberState, Role},
     ui::screen::{
         Context,
         live::{self, leader},
@@ -128,10 +128,23 @@ fn describe_risk(cx: &Context) -> Option<String> {
     let drill = cx.run.drill.as_ref().filter(|drill| drill.stop_ms.is_some() || drill.ended);
     let (verb, stopped) = drill.map_or(("stop", 1), |drill| ("stopped", drill.stopped().count()));
     let tolerance = cx.run.nodes.len().saturating_sub(cx.run.quorum());
+    if (1..=tolerance).contains(&stopped) && stopped + count_others_out(cx) > tolerance {
+        return Some("Others are out too: the quorum is at risk".to_owned());
+    }
     let risk = if stopped <= tolerance { "safe" } else { "no quorum" };
     let tolerance = text::capitalize(&number(tolerance));
     (stopped > 0 && !predictions::awaits_answer(cx, Step::Drill))
         .then(|| format!("{tolerance} can fail and you {verb} {}: {risk}", number(stopped)))
+}
+
+/// The members that are down or cut off, although the drill has not stopped them.
+fn count_others_out(cx: &Context) -> usize {
+    let stopped = || cx.run.drill.iter().flat_map(DrillState::stopped);
+    let is_out = |member: &&Member| {
+        !matches!(member.state, MemberState::Up | MemberState::Electing)
+            && stopped().all(|seen| seen.node.as_str() != member.name)
+    };
+    cx.cluster().voters().filter(is_out).count()
 }
 
 fn draw_members(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
