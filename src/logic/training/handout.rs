@@ -36,12 +36,16 @@ const REFUSED_SETTINGS: [FindingId; 2] = [FindingId::WrongSetting, FindingId::Fl
 
 /// The mistake that the shell's output or etcd's journal shows, if it shows one.
 pub fn diagnosed_mistake(node: &MemberName, step: Step, found: &Diagnosis) -> Option<Mistake> {
+    // A probe finds whatever has kept etcd from starting.
+    if found.id() == FindingId::StartedTooEarly {
+        return None;
+    }
+
     let ids = [
         FindingId::PackageLists,
         FindingId::PackageSplit,
         FindingId::FacterMissing,
         FindingId::KeyNotReadable,
-        FindingId::StartedTooEarly,
         FindingId::RunsWithOlderSettings,
         FindingId::EtcdctlOldFlags,
     ];
@@ -148,7 +152,7 @@ mod tests {
         {
             assert!(!counts(id), "{id}");
         }
-        assert!(counts("package-unknown"));
+        assert!(!counts("started-too-early") && counts("package-unknown"));
     }
 
     #[test]

@@ -54,7 +54,8 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         effects.push(Effect::Redraw);
     }
 
-    if records_view
+    // A lab that continues opens its shell without a key.
+    if (records_view || model.is_setup_by_hand())
         && let Some(view) = recorded_view(model)
         && view_before.as_ref() != Some(&view)
     {

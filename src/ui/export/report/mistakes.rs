@@ -78,14 +78,16 @@ fn render_handouts(mistakes: &[&Mistake]) -> String {
     let rows = mistakes.iter().filter_map(|Mistake { node, work, reason, .. }| {
         let Work::Step { step, task } = work else { return None };
         let reason = escape_markdown(&sanitize::truncated_line(reason, MAX_REASON_CHARS));
-        (task.is_none() || node == first_node(work)).then(|| row([step.title(), &reason]))
+        (task.is_none() || node == first_node(work)).then_some((step.title(), reason))
     });
+    // A student who works ahead can meet the same one during two steps.
+    let rows = rows.unique_by(|(_, reason)| reason.clone());
 
     format!(
         "## Mistakes in the handout\n\nThese come from typing the handout as it is written, and \
          do not count.\n\n{}{}\n",
         table_header(&["in", "mistake"]),
-        rows.unique().join("")
+        rows.map(|(step, reason)| row([step, &reason])).join("")
     )
 }
 

@@ -87,7 +87,7 @@ impl<'a> TaskList<'a> {
             || rows >= MIN_ROWS_FOR_HISTORY
             || !node.tasks.iter().any(is_of_step);
         let is_listed =
-            |task: &&TaskState| (has_history || is_of_step(task)) && !supplies_script(task);
+            |task: &&TaskState| (has_history || is_of_step(task)) && !supplies_file(task);
 
         // While an existing cluster changes, the list of changes shows the current step instead.
         let is_one_step =
@@ -172,11 +172,10 @@ pub(crate) fn selected_task(cx: &Context) -> Option<&TaskState> {
     delegated_task(cx, node).map(|(_, task)| task).or_else(|| current_task(cx, node))
 }
 
-/// Whether the task only puts a helper script in place, and has not failed.
-fn supplies_script(task: &TaskState) -> bool {
-    let id = &task.plan.id;
+/// Whether the task only puts a script or a starter file in place for the student, and has not failed.
+fn supplies_file(task: &TaskState) -> bool {
     let has_failed = matches!(task.outcome, Some((TaskOutcome::Failed { .. }, _)));
-    id.step == Step::Install && id.name.ends_with(task_name::STARTER_SUFFIX) && !has_failed
+    task.plan.id.name.ends_with(task_name::STARTER_SUFFIX) && !has_failed
 }
 
 fn is_changed(task: &TaskState) -> bool {
