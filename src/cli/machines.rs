@@ -88,7 +88,7 @@ fn check_computer(global: &GlobalArgs, options: &Options) -> Result<()> {
         let is_handled = matches!(check.label.as_str(), "packages" | "root");
         if check.verdict == Verdict::Look && !is_handled {
             let warning = format!("{}: {}; {}", check.label, check.message, check.remedy);
-            print_note(global, &format!("{} {warning}", paint.yellow("!")))?;
+            print_note(global, &format!("{} {warning}", paint.warning("!")))?;
         }
     }
     Ok(())

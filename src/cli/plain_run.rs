@@ -20,7 +20,7 @@ use signal_hook::{
 
 use super::{
     args::{GlobalArgs, Target},
-    output::{print_note, terminal_table},
+    output::{print_note, terminal_table, terminal_width},
     stream,
 };
 use crate::{
@@ -65,7 +65,8 @@ pub(crate) fn run_plain(
     config: RunConfig,
     connector: SshConnector,
 ) -> Result<Exit> {
-    let mut reporter = Reporter::new(stream::stdout(), global.output_options());
+    let mut reporter =
+        Reporter::new(stream::stdout(), global.output_options()).with_width(terminal_width());
     let connector = connector.with_replaced(new_machine(loaded, &config.request.operation));
     let ended = run_engine(global, loaded, config, Arc::new(connector), &mut reporter)?;
     reporter.finish(ended, &terminal_table(reporter.state()))?;

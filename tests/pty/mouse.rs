@@ -42,6 +42,11 @@ fn clicks_and_the_wheel_drive_a_replay() {
 }
 
 #[test]
+fn in_gnu_screen_the_mouse_starts_off_so_that_esc_arrives() {
+    assert!(!replay(&[("STY", "1.pts")]).raw_text().contains("?1000"));
+}
+
+#[test]
 fn a_variable_and_a_key_turn_the_mouse_off() {
     let mut session = replay(&[("QUORATE_NO_MOUSE", "1")]);
     assert!(!session.raw_text().contains("?1000"));

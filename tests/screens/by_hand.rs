@@ -293,10 +293,15 @@ fn a_command_is_typed_without_function_keys_and_only_at_a_prompt() {
 fn an_enlarged_shell_has_the_whole_width() {
     let mut model = configuring("", false);
     update(&mut model, Msg::Resized(120, 40));
-    for expected in [116, 80] {
+    for expected in [120, 80] {
         press(&mut model, KeyCode::F(4));
         assert_eq!(model.pages.by_hand.shell.terminal.screen().size().1, expected);
     }
+
+    // The mouse would copy any indentation, and openssl refuses an indented certificate.
+    press(&mut model, KeyCode::F(4));
+    update(&mut model, Msg::Shell(member(1), b"\r\n-----BEGIN".to_vec()));
+    assert!(draw(&model, 120, 40).backend().to_string().contains("\n\"-----BEGIN"));
 }
 
 #[test]

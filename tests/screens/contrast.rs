@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use quorate::ui::terminal::colors::Depth;
+use quorate::ui::{plain::lines::Paint, terminal::colors::Depth};
 use ratatui::{
     buffer::Cell,
     style::{Color, Modifier},
@@ -55,6 +55,12 @@ fn contrast(cell: &Cell, text: u32, background: u32) -> Option<f64> {
 fn minimum(drawn: &Cell) -> f64 {
     let is_warning = drawn.fg == Color::Yellow && drawn.symbol().is_ascii();
     if is_warning || drawn.modifier.contains(Modifier::REVERSED) { 4.5 } else { 3.0 }
+}
+
+#[test]
+fn plain_output_colors_only_a_warnings_sign() {
+    assert_eq!(Paint(true).warning("! slow"), "\x1b[30;43m!\x1b[0m\x1b[1m slow\x1b[0m");
+    assert_eq!(Paint(false).warning("! slow"), "! slow");
 }
 
 #[test]

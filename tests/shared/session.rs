@@ -78,6 +78,7 @@ impl Session {
         }
         command.env_remove("NO_COLOR");
         command.env_remove("QUORATE_NO_MOUSE");
+        command.env_remove("STY");
         command.env_remove("RUST_BACKTRACE");
         command.env_remove("SSH_AUTH_SOCK");
         let state = tempfile::tempdir().expect("a directory");

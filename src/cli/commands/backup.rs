@@ -63,7 +63,7 @@ pub(crate) fn backup(global: &GlobalArgs, args: &BackupArgs) -> Result<Exit> {
     print_saved(global, &backup, rehearsal.as_ref())?;
     let paint = Paint(global.output_options().color);
     for warning in backups::warnings(&loaded, &backup) {
-        writeln!(stream::stderr(), "{} {warning}", paint.yellow("!"))?;
+        writeln!(stream::stderr(), "{} {warning}", paint.warning("!"))?;
     }
     Ok(Exit::Success)
 }

@@ -190,7 +190,7 @@ fn print(global: &GlobalArgs, outcome: &Outcome, into: Option<&Path>) -> Result<
         let mark = match level {
             Level::Done | Level::Advice if global.quiet => continue,
             Level::Done => paint.green("✓"),
-            Level::Advice | Level::Problem => paint.yellow("!"),
+            Level::Advice | Level::Problem => paint.warning("!"),
         };
         writeln!(stream::stderr(), "{mark} {note}")?;
     }

@@ -220,7 +220,7 @@ fn print_outcome(global: &GlobalArgs, course_folder: &Path, outcome: &Outcome) -
     let line = match &outcome.verdict {
         Verdict::Passed(_) if global.quiet => return Ok(()),
         Verdict::Passed(proved) => format!("{} {subject}: {proved}", paint.green("✓")),
-        Verdict::Skipped(reason) => format!("{} {subject}: skipped: {reason}", paint.yellow("!")),
+        Verdict::Skipped(reason) => format!("{} {subject}: skipped: {reason}", paint.warning("!")),
         Verdict::Failed(error) => {
             format!("{} {}", paint.red("✗"), folder::describe(course_folder, error))
         }

@@ -91,7 +91,7 @@ pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
     let paint = Paint(global.output_options().color);
     print_note(global, &found.headline)?;
     for note in &found.notes {
-        print_note(global, &format!("{} {note}", paint.yellow("!")))?;
+        print_note(global, &format!("{} {note}", paint.warning("!")))?;
     }
 
     let copy_keys =

@@ -15,7 +15,10 @@ use crate::{
         Exit,
         recordings::{MAX_IDLE_MS, find_log, open_file, open_log, open_narration, shown_chapters},
     },
-    cli::{args::GlobalArgs, output::terminal_table},
+    cli::{
+        args::GlobalArgs,
+        output::{terminal_table, terminal_width},
+    },
     event::{Ended, RunEvent},
     logic::record::Record,
     runtime::history::{
@@ -195,7 +198,9 @@ struct PlainPlayer<'a> {
 
 impl<'a> PlainPlayer<'a> {
     fn new(global: &GlobalArgs, shown: Option<&'a [Chapter]>) -> Self {
-        let reporter = Reporter::new(io::stdout(), global.output_options()).with_full_summary();
+        let reporter = Reporter::new(io::stdout(), global.output_options())
+            .with_width(terminal_width())
+            .with_full_summary();
         Self { reporter, shown, is_json: global.json, start_ms: 0, has_summary: true }
     }
 

@@ -100,7 +100,7 @@ fn print_rehearsal(global: &GlobalArgs, rehearsal: &Rehearsal) -> Result<()> {
     writeln!(stream::stdout(), "{line}")?;
 
     for warning in rehearsal.warnings() {
-        writeln!(stream::stderr(), "{} {warning}", paint.yellow("!"))?;
+        writeln!(stream::stderr(), "{} {warning}", paint.warning("!"))?;
     }
     Ok(())
 }

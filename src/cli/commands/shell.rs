@@ -63,7 +63,7 @@ pub(crate) fn shell(global: &GlobalArgs, args: &ShellArgs) -> Result<Exit> {
         let text = next_lesson(global, &args.target, loaded.clone(), member, paint).unwrap_or_else(
             |error| {
                 // Open the shell anyway. ssh reports connection problems itself.
-                format!("{} Cannot tell which step is next: {error}\n\n", paint.yellow("!"))
+                format!("{} Cannot tell which step is next: {error}\n\n", paint.warning("!"))
             },
         );
         stream::stderr().write_all(text.as_bytes())?;
@@ -161,7 +161,7 @@ fn mistakes(
     for mistake in common_mistakes::find(&loaded.cluster, member, &output, &observed.mistake_output)
     {
         let mistake = mistake.for_cluster(&loaded.argument()).finding();
-        lines.push(format!("  {} {} {}", paint.yellow("!"), mistake.says, mistake.remedy));
+        lines.push(format!("  {} {} {}", paint.warning("!"), mistake.says, mistake.remedy));
     }
     lines
 }

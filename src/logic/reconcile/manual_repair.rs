@@ -92,7 +92,7 @@ impl<'a> UnmanagedNodes<'a> {
     /// What takes the place of `quorate defrag`.
     pub fn defragmentation(&self, compacts: bool) -> Option<Diagnosis> {
         let (node, etcd) = self.serving()?;
-        let commands = commands::FreeSpace::new(node.service, etcd, compacts)?;
+        let commands = commands::FreeSpace::new(node.service, etcd, compacts, etcd.is_full)?;
         let values = values!(subject = node.name, command = commands.one_line());
         let advice = found(Key::REPAIR_FIRST_DEFRAGMENT, None, values);
         Some(Diagnosis { step_values: commands.step_values(), ..advice }).filter(can_be_copied)
@@ -219,7 +219,7 @@ impl<'a> UnmanagedNodes<'a> {
         if etcd.is_corrupt || !self.nodes().any(Node::is_full) {
             return None;
         }
-        let commands = commands::FreeSpace::new(node.service, etcd, true)?;
+        let commands = commands::FreeSpace::new(node.service, etcd, true, true)?;
         let values = values!(subject = node.name, command = commands.one_line());
         let advice = found(Key::REPAIR_FIRST_FULL, None, values);
         Some(Diagnosis { step_values: commands.step_values(), ..advice })

@@ -36,7 +36,7 @@ fn format_table(state: &RunState, paint: Paint) -> String {
         for step in STEPS {
             let label = match node.outcome(step) {
                 Some(StepOutcome::Unchanged) => paint.green("ok          "),
-                Some(StepOutcome::Differs) => paint.yellow("differs     "),
+                Some(StepOutcome::Differs) => paint.warning("differs     "),
                 _ => "not checked ".to_owned(),
             };
             let _ = write!(out, "  {label}");

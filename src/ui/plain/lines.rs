@@ -30,8 +30,12 @@ impl Paint {
         self.paint("31", text)
     }
 
-    pub fn yellow(self, text: &str) -> String {
-        self.paint("33", text)
+    /// Yellow text is unreadable on white, so a leading sign gets a yellow block, and words are bold.
+    pub fn warning(self, text: &str) -> String {
+        match text.split_at_checked(1) {
+            Some((sign @ ("!" | "?"), words)) => self.paint("30;43", sign) + &self.bold(words),
+            _ => self.bold(text),
+        }
     }
 
     pub fn bold(self, text: &str) -> String {
@@ -39,7 +43,11 @@ impl Paint {
     }
 
     fn paint(self, code: &str, text: &str) -> String {
-        if self.0 { format!("\x1b[{code}m{text}\x1b[0m") } else { text.to_owned() }
+        if self.0 && !text.is_empty() {
+            format!("\x1b[{code}m{text}\x1b[0m")
+        } else {
+            text.to_owned()
+        }
     }
 }
 
@@ -85,10 +93,14 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
         }
         RunEvent::Lost { node, reason, again } => {
             let suffix = if *again { "; retrying" } else { "; giving up" };
-            vec![rows.format(node.as_str(), "connect", &paint.yellow(&format!("{reason}{suffix}")))]
+            vec![rows.format(
+                node.as_str(),
+                "connect",
+                &paint.warning(&format!("{reason}{suffix}")),
+            )]
         }
         RunEvent::Waiting { node, doing } => {
-            vec![rows.format(node.as_str(), "", &paint.yellow(doing))]
+            vec![rows.format(node.as_str(), "", &paint.warning(doing))]
         }
         // Print only the preflight survey, not those that follow each change.
         RunEvent::Seen { what: Observation::Node(seen) }
@@ -178,7 +190,7 @@ fn format_task_outcome(
 ) -> Vec<String> {
     match outcome {
         TaskOutcome::Failed { error, .. } => vec![paint.red(&format!("{title}: {error}"))],
-        TaskOutcome::Stopped => vec![paint.yellow(&format!("{title}: stopped"))],
+        TaskOutcome::Stopped => vec![paint.warning(&format!("{title}: stopped"))],
         // Without `-v`, the summary lists each difference once for all nodes.
         TaskOutcome::Differs { says: differences } if verbose => differences.clone(),
         TaskOutcome::Changed if verbose || step == Step::Members => {
@@ -284,9 +296,9 @@ fn format_step_outcome(
             let plural = if changed == 1 { "" } else { "s" };
             format!("{}, {changed} change{plural}", paint.green("done"))
         }
-        StepOutcome::Differs => paint.yellow("differs"),
+        StepOutcome::Differs => paint.warning("differs"),
         StepOutcome::Failed => paint.red("failed"),
-        StepOutcome::Stopped => paint.yellow("stopped"),
+        StepOutcome::Stopped => paint.warning("stopped"),
     }
 }
 
@@ -299,7 +311,7 @@ pub fn format_finding(finding: &Finding, paint: Paint) -> Vec<String> {
 fn format_finding_after(finding: &Finding, earlier: Option<&Finding>, paint: Paint) -> Vec<String> {
     let sign = match finding.severity {
         Severity::Stop => paint.red("✗"),
-        Severity::Look => paint.yellow("!"),
+        Severity::Look => paint.warning("!"),
     };
     let mut lines = vec![format!("{sign} {}", finding.says)];
     if !finding.cause.is_empty() && earlier.is_none_or(|f| f.cause != finding.cause) {

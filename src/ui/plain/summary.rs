@@ -180,7 +180,7 @@ pub fn summary(state: &RunView, ended: Ended, table: &str, paint: Paint, verbose
     }
 
     for reminder in state.reminders() {
-        let _ = writeln!(out, "{} {reminder}", paint.yellow("!"));
+        let _ = writeln!(out, "{} {reminder}", paint.warning("!"));
     }
     let _ = writeln!(out, "{}", describe_result(state, started, ended, paint));
     out
@@ -197,7 +197,7 @@ fn describe_result(state: &RunView, started: &RunStarted, ended: Ended, paint: P
             let duration = units::seconds(state.judged_ms.unwrap_or(state.ms));
             let result = format!("{prefix}{verdict} Done in {duration}.");
             match state.application_problems().next() {
-                Some(problem) => paint.yellow(&format!("! {result} {}", problem.says)),
+                Some(problem) => paint.warning(&format!("! {result} {}", problem.says)),
                 None => paint.green(&format!("✓ {result}")),
             }
         }
@@ -207,9 +207,9 @@ fn describe_result(state: &RunView, started: &RunStarted, ended: Ended, paint: P
         }
         // Degraded: writes still work.
         Ended::Incomplete if has_quorum(state) => {
-            paint.yellow(&format!("! {}", verdict(state, started, ended)))
+            paint.warning(&format!("! {}", verdict(state, started, ended)))
         }
-        Ended::WithFindings => paint.yellow(&format!("! {}", verdict(state, started, ended))),
+        Ended::WithFindings => paint.warning(&format!("! {}", verdict(state, started, ended))),
         _ => paint.red(&format!("✗ {}", verdict(state, started, ended))),
     }
 }
@@ -358,7 +358,7 @@ fn unfinished_headline(state: &RunView, ended: Ended, problems: usize, paint: Pa
         .collect();
 
     match (ended, problems) {
-        (Ended::Stopped, _) => paint.yellow("! Stopped, as you asked."),
+        (Ended::Stopped, _) => paint.warning("! Stopped, as you asked."),
         _ if !failed.is_empty() => paint.red(&format!("✗ Not finished: {}.", failed.join(", "))),
         (_, 0) => paint.red("✗ Not finished."),
         (_, 1) => paint.red("✗ Not finished: fix the problem above first."),

@@ -74,7 +74,10 @@ pub(crate) fn manual_repair(cx: &Context) -> Option<Diagnosis> {
         .is_some_and(|((ms, _), judged)| *ms < judged + FIRST_POLLS_MS);
     let all = if is_new && repair_options::is_pending(cx) { of_run(&cx.run) } else { current(cx) };
     let mut all = all.into_iter().map(|found| found.diagnosis);
-    all.find(|found| !found.manual_steps().is_empty())
+    // Run again after the repair, a step could remove the healthy member.
+    let is_repaired =
+        |found: &Diagnosis| found.id() == FindingId::RepairFirst && live::recovered(cx);
+    all.find(|found| !found.manual_steps().is_empty() && !is_repaired(found))
 }
 
 pub(crate) fn current(cx: &Context) -> Vec<DiagnosedFinding> {

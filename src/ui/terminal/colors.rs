@@ -27,6 +27,8 @@ struct Shade {
 }
 
 const BLACK: Color = Color::Indexed(16);
+/// GNU screen rounds any warmer yellow to red.
+const PURE_YELLOW: u8 = 227;
 const GRAY: Color = Color::Indexed(244);
 
 fn shade(color: Color) -> Option<Shade> {
@@ -78,6 +80,7 @@ impl Depth {
         let is_unreadable =
             if self == Self::Rounded { is_word || is_pale } else { is_word && is_warning };
         if is_reversed || (is_warning && cell.symbol() == "!") {
+            let block = if is_warning && self == Self::Rounded { PURE_YELLOW } else { block };
             cell.set_fg(BLACK).set_bg(Color::Indexed(block)).modifier = Modifier::empty();
         } else if is_unreadable {
             cell.set_fg(Color::Reset).modifier.remove(Modifier::DIM);

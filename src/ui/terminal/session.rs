@@ -99,9 +99,10 @@ impl Session {
         let input = Input::start(messages.clone())?;
         start_threads(effects, &messages)?;
 
-        model.mouse.is_off = self.is_mouse_off.unwrap_or_else(|| {
-            std::env::var_os("QUORATE_NO_MOUSE").is_some_and(|value| !value.is_empty())
-        });
+        // While the mouse is reported, GNU screen holds Esc back until the next key.
+        let is_set = |name| std::env::var_os(name).is_some_and(|value| !value.is_empty());
+        model.mouse.is_off =
+            self.is_mouse_off.unwrap_or_else(|| is_set("QUORATE_NO_MOUSE") || is_set("STY"));
         let depth =
             Depth::detect(|name| std::env::var(name).ok()).filter(|_| model.appearance.color);
         let view = |model: &Model, frame: &mut Frame<'_>| {

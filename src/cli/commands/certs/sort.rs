@@ -58,7 +58,7 @@ pub(crate) fn sort(
         writeln!(out, "key found with its request: {file}")?;
     }
     for (file, message) in problems {
-        writeln!(out, "{} {file} {message}", paint.yellow("!"))?;
+        writeln!(out, "{} {file} {message}", paint.warning("!"))?;
     }
 
     if !columns.iter().all(Column::serves) {

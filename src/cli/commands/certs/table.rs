@@ -16,7 +16,7 @@ pub(super) fn print_checks(
     for row in rows {
         let sign = match row.verdict {
             Verdict::Ok => paint.green("✓"),
-            Verdict::Look => paint.yellow("!"),
+            Verdict::Look => paint.warning("!"),
             Verdict::Wrong => paint.red("✗"),
         };
         writeln!(out, "  {sign} {:30} {}", row.check.title(), row.brief)?;

@@ -20,8 +20,8 @@ use crate::{
 pub(super) fn verdict(name: &ClusterName, exit: Exit, summary: &Summary, paint: Paint) -> String {
     let mark = match exit {
         Exit::Success => paint.green("✓"),
-        Exit::NeedsAttention => paint.yellow("!"),
-        Exit::Refused => paint.yellow("?"),
+        Exit::NeedsAttention => paint.warning("!"),
+        Exit::Refused => paint.warning("?"),
         _ => paint.red("✗"),
     };
     format!("{mark} {name}: {}\n", summary.headline)
@@ -29,7 +29,7 @@ pub(super) fn verdict(name: &ClusterName, exit: Exit, summary: &Summary, paint: 
 
 /// What `--quiet` prints below the verdict: the warnings that count for the exit code.
 pub(super) fn reasons(report: &StatusReport, paint: Paint) -> String {
-    let mark = paint.yellow("!");
+    let mark = paint.warning("!");
     report.problems().map(|problem| format!("{mark} {}\n", problem.with_remedy())).collect()
 }
 
@@ -40,7 +40,7 @@ pub(super) fn details(report: &StatusReport, paint: Paint) -> String {
         let mark = if finding.id() == FindingId::OlderFolder {
             "Note:".to_owned()
         } else {
-            paint.yellow("!")
+            paint.warning("!")
         };
         parts.push(format!("\n{mark} {}\n", finding.with_remedy()));
     }

@@ -69,7 +69,13 @@ pub(super) struct FreeSpace {
 }
 
 impl FreeSpace {
-    pub(super) fn new(service: &Service, etcd: &RunningEtcd, compacts: bool) -> Option<Self> {
+    /// If a database `is_full`, the next write raises the alarm, even if there is none yet.
+    pub(super) fn new(
+        service: &Service,
+        etcd: &RunningEtcd,
+        compacts: bool,
+        is_full: bool,
+    ) -> Option<Self> {
         let etcdctl = etcdctl(service);
         let revision = if compacts { Some(etcd.revision?) } else { None };
         Some(Self {
@@ -77,7 +83,7 @@ impl FreeSpace {
             compact: revision
                 .map(|to| format!("{etcdctl} compact --physical {to} --command-timeout 1h")),
             defragment: format!("{etcdctl} defrag --cluster --command-timeout 1h"),
-            disarm: (etcd.is_full && !etcd.is_corrupt).then(|| format!("{etcdctl} alarm disarm")),
+            disarm: (is_full && !etcd.is_corrupt).then(|| format!("{etcdctl} alarm disarm")),
         })
     }
 

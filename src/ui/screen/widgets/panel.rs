@@ -75,11 +75,15 @@ impl Panel {
         area.inner(Margin::new(FRAME_COLUMNS / 2, FRAME_ROWS / 2))
     }
 
+    /// The area with the edge that a joined panel shares.
+    fn outer(&self, area: Rect) -> Rect {
+        let above = u16::from(self.is_joined && !area.is_empty()).min(area.y);
+        Rect { y: area.y - above, height: area.height + above, ..area }
+    }
+
     /// Draws the frame, and returns a writer for [`Panel::inner`].
     pub(crate) fn draw<'b>(self, theme: &Theme, area: Rect, buf: &'b mut Buffer) -> RowWriter<'b> {
-        let above = u16::from(self.is_joined && !area.is_empty()).min(area.y);
-        let area = Rect { y: area.y - above, height: area.height + above, ..area };
-        let area = area.intersection(buf.area);
+        let area = self.outer(area).intersection(buf.area);
         if area.width >= FRAME_COLUMNS && area.height >= FRAME_ROWS {
             let (frame, title) = self.styles(theme);
             draw_frame(area, frame, buf);
@@ -98,9 +102,10 @@ impl Panel {
 
     /// Draws only the upper and the lower edge, and returns the rows between them.
     pub(crate) fn draw_open(self, theme: &Theme, area: Rect, buf: &mut Buffer) -> Rect {
+        let inner = Self::inner(self.outer(area));
         self.draw(theme, area, buf);
         remove_sides(area, buf);
-        area.inner(Margin::new(0, FRAME_ROWS / 2))
+        Rect { x: area.x, width: area.width, ..inner }
     }
 
     /// Draws the panel around the writer's next `rows` rows of content.

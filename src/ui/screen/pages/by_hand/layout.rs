@@ -125,7 +125,9 @@ impl ByHand {
     pub(super) fn shell_size(&self, cx: &Context) -> (u16, u16) {
         let areas = self.window_areas(cx);
         let shell = Panel::inner(areas.shell);
-        ((shell.height + u16::from(areas.is_joined)).max(2), shell.width.max(2))
+        // Without sides or padding, the mouse copies only the shell's own text.
+        let width = if self.is_enlarged { areas.shell.width } else { shell.width };
+        ((shell.height + u16::from(areas.is_joined)).max(2), width.max(2))
     }
 
     pub(super) fn lesson_covers_shell(&self, cx: &Context) -> bool {

@@ -27,7 +27,7 @@ use crate::{
             header::cells,
             layout::Parts,
             lesson,
-            panel::{self, FRAME_ROWS, Panel},
+            panel::{FRAME_ROWS, Panel},
             prose,
             row_writer::RowWriter,
             terminal, text,
@@ -72,9 +72,6 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     draw_checklist(page, cx, theme, lines, areas.checklist, buf);
     if areas.shell.height > FRAME_ROWS {
         draw_shell(page, cx, theme, areas, buf);
-        if page.is_enlarged {
-            panel::remove_sides(areas.shell, buf);
-        }
     }
     if page.has_menu() {
         menu::draw(page, cx, theme, menu_area, buf);
@@ -135,7 +132,11 @@ fn draw_shell(page: &ByHand, cx: &Context, theme: &Theme, areas: Areas, buf: &mu
         cx.add_target(areas.shell, Target::Key(Command::Focus));
     }
 
-    let mut writer = panel.draw(theme, areas.shell, buf);
+    let mut writer = if page.is_enlarged {
+        RowWriter::new(panel.draw_open(theme, areas.shell, buf), buf)
+    } else {
+        panel.draw(theme, areas.shell, buf)
+    };
     if !shell.has_output && shell.ended.is_none() {
         return writer.paragraph(if page.lacks_recording(cx) { NOT_RECORDED } else { "…" });
     }
