@@ -58,6 +58,20 @@ pub fn script(cluster: &Cluster, facts: &Facts) -> Script {
         .with_timeout(Duration::from_mins(2))
 }
 
+/// Like [`script`], for one directory whose etcd is stopped.
+pub fn script_for_dir(dir: &str) -> Script {
+    Script::builder()
+        .var("note", "")
+        .flag("answers", false)
+        .var("own", "")
+        .var("wal_dir", "")
+        .args([dir])
+        .include(wal::HAS_NO_DATA)
+        .include(include_str!("attempt.sh"))
+        .build()
+        .with_timeout(Duration::from_mins(2))
+}
+
 impl Attempt {
     /// Parses the output of [`script`]. Returns `None` if the node has no etcd and no data.
     pub fn parse(output: &str, facts: &Facts) -> Option<Self> {

@@ -65,10 +65,9 @@ impl HiddenData {
         script.build().with_timeout(Duration::from_mins(1))
     }
 
-    pub fn parse(unit: &str, output: &str) -> Option<Self> {
-        let dirs = output.lines().filter_map(|line| line.strip_prefix("stray-data "));
-        let dirs: Vec<_> = dirs.map(str::to_owned).collect();
-        (!dirs.is_empty()).then(|| Self { unit: unit.to_owned(), dirs })
+    /// The directories in the output of [`Self::script`].
+    pub fn dirs_in(output: &str) -> impl Iterator<Item = &str> {
+        output.lines().filter_map(|line| line.strip_prefix("stray-data "))
     }
 }
 

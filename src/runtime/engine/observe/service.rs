@@ -6,7 +6,9 @@ use super::database;
 use crate::{
     event::observation::KnownMember,
     logic::survey::{
-        Answer, Facts, peer_ports,
+        Answer, Facts,
+        attempt::{self, Attempt},
+        peer_ports,
         service::{self, HiddenData, Service},
     },
     runtime::{
@@ -42,11 +44,27 @@ pub(crate) fn read(host: &mut dyn Host, facts: &mut Facts) -> Result<(), HostErr
     facts.queries.service = main;
 
     if let Some(unit) = unreadable {
-        let output = run_one(host, &HiddenData::script(&unit, facts.queries.services()))?;
-        facts.queries.hidden_data =
-            HiddenData::parse(&unit, &output).map_or(Answer::Absent, Answer::Found);
+        facts.queries.hidden_data = search_for_data(host, facts, unit)?;
     }
     Ok(())
+}
+
+/// Leaves out the data that no client has written to.
+fn search_for_data(
+    host: &mut dyn Host,
+    facts: &Facts,
+    unit: String,
+) -> Result<Answer<HiddenData>, HostError> {
+    let output = run_one(host, &HiddenData::script(&unit, facts.queries.services()))?;
+    let mut dirs = Vec::new();
+    for dir in HiddenData::dirs_in(&output) {
+        let data =
+            Attempt::parse(&run_one(host, &attempt::script_for_dir(dir))?, &Facts::default());
+        if !data.is_some_and(|data| data.content.is_unused()) {
+            dirs.push(dir.to_owned());
+        }
+    }
+    Ok(if dirs.is_empty() { Answer::Absent } else { Answer::Found(HiddenData { unit, dirs }) })
 }
 
 fn parse(output: &str) -> Answer<Service> {
