@@ -74,10 +74,12 @@ pub(crate) fn manual_repair(cx: &Context) -> Option<Diagnosis> {
         .is_some_and(|((ms, _), judged)| *ms < judged + FIRST_POLLS_MS);
     let all = if is_new && repair_options::is_pending(cx) { of_run(&cx.run) } else { current(cx) };
     let mut all = all.into_iter().map(|found| found.diagnosis);
-    // Run again after the repair, a step could remove the healthy member.
-    let is_repaired =
-        |found: &Diagnosis| found.id() == FindingId::RepairFirst && live::recovered(cx);
-    all.find(|found| !found.manual_steps().is_empty() && !is_repaired(found))
+    all.find(|found| !found.manual_steps().is_empty() && !is_repaired(cx, found))
+}
+
+/// Whether the user's own repair has worked. Run again, one of its steps could remove a healthy member.
+fn is_repaired(cx: &Context, found: &Diagnosis) -> bool {
+    found.id() == FindingId::RepairFirst && live::recovered(cx)
 }
 
 pub(crate) fn current(cx: &Context) -> Vec<DiagnosedFinding> {
@@ -143,7 +145,7 @@ fn warnings(cx: &Context) -> Vec<DiagnosedFinding> {
 
 /// Whether newer information replaces a finding of the run, given that all members are up.
 fn is_outdated(cx: &Context, diagnosis: &Diagnosis) -> bool {
-    let has_recovered = !cx.succeeded();
+    let has_recovered = !cx.succeeded() || is_repaired(cx, diagnosis);
     let is_rechecked = cx.status_findings.is_some() && diagnosis.has_tag(Tag::Rechecked);
     has_recovered
         || is_rechecked
