@@ -224,8 +224,14 @@ impl Session {
     /// press, so that a busy computer skips no item.
     #[track_caller]
     pub(crate) fn choose(&mut self, arrow: &str, text: &str) {
-        let selection =
-            |screen: &str| -> String { screen.lines().filter(|l| l.contains('▸')).collect() };
+        let selection = |screen: &str| -> String {
+            let rows = screen.lines().filter(|row| row.contains('▸'));
+            if !screen.contains("←→ menu") {
+                return rows.collect();
+            }
+            // The menu's row also changes by itself, when it gains an entry.
+            rows.filter_map(|row| row.split_once('▸')?.1.split("   ").next()).collect()
+        };
         while !self.text().contains(text) {
             let before = selection(&self.text());
             self.press(arrow);
