@@ -65,7 +65,7 @@ mod tests {
             ("cron", "* * * * * pgrep -x etcd || etcd >/dev/null", "line 1 1"),
             ("cron", "@reboot tmux new -d 'etcd --config-file /a'", "line 1 1"),
             ("cron", "@reboot ionice -c2 /opt/kv/etcd-3.5 --config-file /a", "line 1 1"),
-            ("cron", "@reboot nice \"$ETCD_BIN\" --listen-peer-urls a", "line 1 1"),
+            ("cron", "@reboot ETCD=/opt/etcd; nice \"$ETCD\" --listen-peer-urls a", "line 1 1"),
             ("cron", "\n@reboot sh DIR/start.sh;", "line 2 2"),
             ("cron", "#!/bin/sh\netcd \\\n  --name a &\nexit 0", "line 2 3"),
             ("supervisor.conf", "[program:etcd]\ncommand=DIR/start.sh", "supervisor 2 2"),
