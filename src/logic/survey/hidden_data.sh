@@ -1,10 +1,10 @@
-# shellcheck disable=SC2154 # the caller sets $unit
+# shellcheck disable=SC2154 # the caller sets $stopped_unit
 # Searches for the data of a stopped unit whose settings are unknown. Read-only.
 # The arguments are the data directories of the node's other units.
 paths() { grep -Ihso -m 200 -D skip -d skip '/[A-Za-z0-9_./@-]*' "$@" | grep -vE '^/+(dev|proc|sys)' | sort -u | head -n 200; }
 
 # The unit names a script, which names a settings file, which names the data directory.
-named=$(systemctl cat "$unit" | paths)
+named=$(systemctl cat "$stopped_unit" | paths)
 for _ in 1 2; do
   # shellcheck disable=SC2086 # these paths have no spaces or wildcards
   named=$({ echo "$named" && paths /dev/null $named; } | sort -u)

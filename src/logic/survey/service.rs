@@ -58,7 +58,7 @@ impl HiddenData {
     /// Searches the node's disks for any data but that of the `known` units.
     pub fn script<'a>(unit: &str, known: impl Iterator<Item = &'a Service>) -> Script {
         let script = Script::builder()
-            .var("unit", unit)
+            .var("stopped_unit", unit)
             .args(known.map(|service| &service.data_dir))
             .include(starter::FUNCTIONS)
             .include(include_str!("hidden_data.sh"));
