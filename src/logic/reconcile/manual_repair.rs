@@ -53,15 +53,23 @@ impl<'a> Node<'a> {
 }
 
 /// The nodes on which someone else's unit starts etcd.
-pub struct UnmanagedNodes<'a>(Vec<Node<'a>>);
+pub struct UnmanagedNodes<'a> {
+    nodes: Vec<Node<'a>>,
+    /// The nodes without a unit that quorate can read.
+    others: Vec<&'a Facts>,
+}
 
 impl<'a> UnmanagedNodes<'a> {
     /// Takes each node with the name by which the advice calls it.
     pub fn new(nodes: impl IntoIterator<Item = (&'a str, &'a Facts)>) -> Self {
-        let nodes = nodes.into_iter().filter_map(|(name, facts)| {
-            Some(Node { name, facts, service: facts.queries.service.found()? })
-        });
-        Self(nodes.collect())
+        let mut unmanaged = Self { nodes: Vec::new(), others: Vec::new() };
+        for (name, facts) in nodes {
+            match facts.queries.service.found() {
+                Some(service) => unmanaged.nodes.push(Node { name, facts, service }),
+                None => unmanaged.others.push(facts),
+            }
+        }
+        unmanaged
     }
 
     pub fn of(surveys: &'a BTreeMap<MemberName, SurveyedNode>) -> Self {
@@ -99,7 +107,7 @@ impl<'a> UnmanagedNodes<'a> {
     }
 
     fn nodes(&self) -> impl Iterator<Item = Node<'a>> {
-        self.0.iter().copied()
+        self.nodes.iter().copied()
     }
 
     fn serving(&self) -> Option<(Node<'a>, &'a RunningEtcd)> {
@@ -107,12 +115,14 @@ impl<'a> UnmanagedNodes<'a> {
         serving.min_by_key(|(_, etcd)| std::cmp::Reverse(etcd.members.len()))
     }
 
-    /// The members that have run before, whose units are unknown, and that no running member reaches.
+    /// The members that have run before, whose units and data are not found, and that no running
+    /// member reaches.
     fn unseen(&self) -> Vec<&'a KnownMember> {
         let reports = || self.nodes().filter_map(|node| node.facts.queries.silent_peers.found());
         let is_unseen = |entry: &&KnownMember| {
             !entry.client_urls.is_empty()
                 && !self.nodes().any(|node| node.is(entry))
+                && !self.others.iter().any(|facts| may_hold_data_of(entry, facts))
                 && reports().all(|silent| silent.iter().any(|other| other.id == entry.id))
         };
         reports().next().into_iter().flatten().filter(is_unseen).collect()
@@ -124,7 +134,8 @@ impl<'a> UnmanagedNodes<'a> {
             let (_, cluster) = node.service.owner()?;
             let may_belong =
                 |other: &Node<'_>| other.service.owner().is_none_or(|(_, id)| id == cluster);
-            let repair = Self(self.nodes().filter(may_belong).collect()).lone_survivor();
+            let nodes = self.nodes().filter(may_belong).collect();
+            let repair = Self { nodes, others: self.others.clone() }.lone_survivor();
             repair.filter(|repair| repair.is(Key::REPAIR_FIRST_NO_QUORUM))
         })
     }
@@ -198,7 +209,7 @@ impl<'a> UnmanagedNodes<'a> {
             match self.serving() {
                 Some((_, etcd)) => etcd.members.iter().any(|entry| entry.id == id),
                 // The etcd that the package starts is no member of a larger cluster.
-                None => self.0.len() == 1 || service.initial_members().next().is_some(),
+                None => self.nodes.len() == 1 || service.initial_members().next().is_some(),
             }
         };
         let stopped =
@@ -324,6 +335,14 @@ pub fn first_machine(host: &str, service: &Service) -> Option<Diagnosis> {
         }
     };
     Some(advice).filter(can_be_copied)
+}
+
+/// A member that is only stopped, behind a start script for example, must not be called gone.
+fn may_hold_data_of(entry: &KnownMember, facts: &Facts) -> bool {
+    let mut addresses = entry.peer_urls.iter().filter_map(|url| host_of(url)?.parse().ok());
+    facts.owner().is_some_and(|(id, _)| id == entry.id)
+        || (facts.queries.hidden_data.found().is_some()
+            && addresses.any(|address| facts.addresses.contains(&address)))
 }
 
 fn names(members: &[&KnownMember]) -> String {

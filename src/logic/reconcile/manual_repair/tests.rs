@@ -3,7 +3,7 @@
 use super::*;
 use crate::{
     cluster::{ClusterId, MemberId},
-    logic::survey::{Answer, facts::Data},
+    logic::survey::{Answer, facts::Data, service::HiddenData},
 };
 
 fn entry(n: u64) -> KnownMember {
@@ -30,6 +30,16 @@ fn member(n: u64, dir: &str, has_data: bool) -> Facts {
         stored_members: has_data.then(|| [1, 2, 3].map(entry).into()),
         ..Service::parse(&output).unwrap()
     });
+    facts
+}
+
+/// A running member of `size`, which cannot connect to the `silent` ones.
+fn running(n: u64, size: u64, silent: &[u64]) -> Facts {
+    let mut facts = member(n, "/d", true);
+    let service = facts.queries.service.found_mut().unwrap();
+    service.stored_members = Some((1..=size).map(entry).collect());
+    facts.process = Some(service.etcd.clone());
+    facts.queries.silent_peers = Answer::Found(silent.iter().copied().map(entry).collect());
     facts
 }
 
@@ -70,14 +80,6 @@ fn no_advice_starts_an_etcd_that_is_older_than_its_data() {
 
 #[test]
 fn a_member_counts_as_gone_only_if_no_running_member_reaches_it() {
-    let running = |n, size, silent: &[u64]| {
-        let mut facts = member(n, "/d", true);
-        let service = facts.queries.service.found_mut().unwrap();
-        service.stored_members = Some((1..=size).map(entry).collect());
-        facts.process = Some(service.etcd.clone());
-        facts.queries.silent_peers = Answer::Found(silent.iter().copied().map(entry).collect());
-        facts
-    };
     for (nodes, key) in [
         (vec![running(1, 3, &[2, 3])], Some("repair-first/last-up")),
         (vec![running(1, 3, &[3])], None),
@@ -89,5 +91,26 @@ fn a_member_counts_as_gone_only_if_no_running_member_reaches_it() {
         (vec![running(1, 5, &[3, 4, 5]), running(2, 5, &[4, 5])], None),
     ] {
         assert_eq!(repair(&nodes).map(|advice| advice.key).as_deref(), key);
+    }
+}
+
+#[test]
+fn a_member_whose_unit_cannot_be_read_is_not_gone_while_it_has_data() {
+    let mut survivor = running(1, 3, &[2, 3]);
+    survivor.queries.silent_peers.found_mut().unwrap()[0].peer_urls =
+        vec!["http://10.0.0.2:2380".to_owned()];
+    let with_data =
+        |n| Facts { data: Some(Data::Member(MemberId(n), ClusterId(9))), ..Facts::default() };
+    let with_hidden_data = |address: &str| {
+        let mut facts = Facts { addresses: vec![address.parse().unwrap()], ..Facts::default() };
+        let hidden = HiddenData { unit: "kv.service".to_owned(), dirs: vec!["/srv".to_owned()] };
+        facts.queries.hidden_data = Answer::Found(hidden);
+        facts
+    };
+    let advice = |second| repair(&[survivor.clone(), second]).map(|advice| advice.key);
+    assert_eq!(advice(with_data(2)), None);
+    assert_eq!(advice(with_hidden_data("10.0.0.2")), None);
+    for unrelated in [with_data(7), with_hidden_data("10.0.0.7")] {
+        assert_eq!(advice(unrelated).as_deref(), Some("repair-first/last-up"));
     }
 }
