@@ -1,8 +1,8 @@
 //! Measures the screen's responsiveness in a real pty.
 //!
 //! `cargo bench --bench terminal` prints a table. With `-- --assert`, it fails if a limit is
-//! exceeded. The first frame is measured on the quorate binary, which `QUORATE` overrides. The
-//! flood uses the real engine and event loop, with fake nodes.
+//! exceeded. The first frame and the demo are measured on the quorate binary, which `QUORATE`
+//! overrides. The flood uses the real engine and event loop, with fake nodes.
 #![expect(clippy::print_stdout, reason = "the results go to stdout")]
 #![expect(clippy::print_stderr, reason = "progress goes to stderr")]
 
@@ -50,7 +50,7 @@ fn main() -> Result<()> {
     }
     let work_dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("terminal");
     fs::create_dir_all(&work_dir)?;
-    let mut rows = vec![first_frame(), closed_terminal(), draw()];
+    let mut rows = vec![first_frame(), closed_terminal(), keys_in_the_demo(), draw()];
     rows.extend(idle()?);
     rows.extend(flood(&work_dir)?);
     table::print(rows)
@@ -132,6 +132,31 @@ fn idle() -> Result<[Row; 2]> {
     ])
 }
 
+/// Opens the help in an even round, and closes it in an odd one. Returns the milliseconds that took.
+fn toggle_help(session: &mut Session, round: usize) -> f64 {
+    let open = round.is_multiple_of(2);
+    let started_at = Instant::now();
+    session.press(if open { "?" } else { "\u{1b}" });
+    session.wait_until("the help", TIMEOUT_FACTOR, |screen| {
+        screen.contains("Keys on this page") == open
+    });
+    let time = ms(session.last_read - started_at);
+    // No two keys in the same frame.
+    thread::sleep(Duration::from_millis(7 * (round as u64 % 10)));
+    time
+}
+
+/// The limit also holds for the unoptimized build of `scripts/install`.
+fn keys_in_the_demo() -> Row {
+    eprintln!("keys in the demo");
+    let (mut session, _) = launch(&["demo"]);
+    // The End key, so that the page no longer changes by itself.
+    session.press("\u{1b}[F");
+    session.wait_for("Space play");
+    let times = (0..300).map(|round| toggle_help(&mut session, round)).collect();
+    Row("key to frame in the demo, 99 of 100".to_owned(), percentile(times, 99), 50.0, "ms")
+}
+
 /// Toggles the help repeatedly while a node prints a million lines.
 fn flood(work_dir: &Path) -> Result<[Row; 2]> {
     eprintln!("a flood");
@@ -156,15 +181,7 @@ fn flood(work_dir: &Path) -> Result<[Row; 2]> {
     session.wait_until("the flood", TIMEOUT_FACTOR, |_| lines() > 0);
     let mut times = Vec::new();
     while times.len() < 300 || lines() < flooded::LINES {
-        let open = times.len() % 2 == 0;
-        let started_at = Instant::now();
-        session.press(if open { "?" } else { "\u{1b}" });
-        session.wait_until("the help", TIMEOUT_FACTOR, |screen| {
-            screen.contains("Keys on this page") == open
-        });
-        times.push(ms(session.last_read - started_at));
-        // No two keys in the same frame.
-        thread::sleep(Duration::from_millis(7 * (times.len() as u64 % 10)));
+        times.push(toggle_help(&mut session, times.len()));
     }
     let memory = peak_memory_mb(&session)?;
     eprintln!("{} lines while {} keys were pressed", lines(), times.len());
