@@ -39,6 +39,12 @@ const CAT: StandIn<'_> =
 /// Ends the script with [`BUILD_STARTED`] instead of building.
 const CARGO: StandIn<'_> = ("cargo", r#"[ "$1" = --version ] || exit 42; echo cargo 1.999.0"#);
 const BUILD_STARTED: i32 = 42;
+/// Builds a quorate that prints which OpenSSL it has.
+const BUILDING_CARGO: StandIn<'_> = (
+    "cargo",
+    r#"echo cargo 1.999.0; mkdir -p target/debug
+    echo "echo system OpenSSL: ${OPENSSL_NO_VENDOR:-0} >&2" >target/debug/quorate"#,
+);
 
 struct Computer {
     home: TempDir,
@@ -266,9 +272,7 @@ fn help_needs_nothing_of_the_computer() {
 
 #[test]
 fn an_installed_quorate_is_on_the_path_replaces_the_last_one_and_needs_no_clone() {
-    let cargo = r#"echo cargo 1.999.0; mkdir -p target/debug
-        echo "echo system OpenSSL: ${OPENSSL_NO_VENDOR:-0} >&2" >target/debug/quorate"#;
-    let computer = Computer::new("Linux", &[("cargo", cargo), ("pkg-config", "[ -e ~/openssl ]")]);
+    let computer = Computer::new("Linux", &[BUILDING_CARGO, ("pkg-config", "[ -e ~/openssl ]")]);
     let install =
         "PATH=~/.cargo/bin:~/.local/bin:$PATH; scripts/install && rm -r target && quorate";
     computer.write(".cargo/bin/rustup", "");
@@ -277,7 +281,28 @@ fn an_installed_quorate_is_on_the_path_replaces_the_last_one_and_needs_no_clone(
     computer.write("openssl", "");
     computer.write(".local/bin/other", "");
     assert_eq!(computer.run(install), (0, "system OpenSSL: 1\n".to_owned()));
+}
 
-    assert!(computer.run("scripts/install ~/elsewhere >&2").1.contains("not on your PATH"));
-    assert_eq!(computer.run("scripts/install ~/openssl/bin").0, 2);
+#[test]
+fn the_printed_line_puts_any_folder_on_the_path() {
+    let computer = Computer::new("Linux", &[BUILDING_CARGO]);
+    let install = r#"SHELL=/bin/bash scripts/install '~/my "$tools"' >~/output
+        grep -q 'add it to ~/.bashrc' ~/output && eval "$(grep ^export ~/output)" &&
+        [ "$(command -v quorate)" = ~/'my "$tools"/quorate' ]"#;
+    assert_eq!(computer.run(install), (0, String::new()));
+}
+
+#[test]
+fn what_is_no_folder_gets_no_installation() {
+    let computer = Computer::new("Linux", &[CARGO]);
+    computer.write("quorate", "");
+    for (argument, answer) in [
+        ("uninstall", "To uninstall it"),
+        ("'~someone/bin'", "usage:"),
+        ("~/quorate", "is a file"),
+        ("~/quorate/bin", "cannot write"),
+    ] {
+        let (code, message) = computer.run(&format!("scripts/install {argument}"));
+        assert!(code == 2 && message.contains(answer), "{argument}: {code} {message}");
+    }
 }

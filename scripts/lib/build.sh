@@ -3,7 +3,7 @@
 target=${CARGO_TARGET_DIR:-target}
 program=$target/debug/quorate
 # rustup has put it there, but only a new terminal knows.
-PATH=$PATH:$HOME/.cargo/bin
+PATH=$PATH:${CARGO_HOME:+$CARGO_HOME/bin:}$HOME/.cargo/bin
 
 began=$(date +%s)
 say() {
