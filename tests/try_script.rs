@@ -287,7 +287,7 @@ fn an_installed_quorate_is_on_the_path_replaces_the_last_one_and_needs_no_clone(
 fn the_printed_line_puts_any_folder_on_the_path() {
     let computer = Computer::new("Linux", &[BUILDING_CARGO]);
     let install = r#"SHELL=/bin/bash scripts/install '~/my "$tools"' >~/output
-        grep -q 'add it to ~/.bashrc' ~/output && eval "$(grep ^export ~/output)" &&
+        grep -q 'not on your PATH.*add it to ~/.bashrc' ~/output && eval "$(grep ^export ~/output)" &&
         [ "$(command -v quorate)" = ~/'my "$tools"/quorate' ]"#;
     assert_eq!(computer.run(install), (0, String::new()));
 }
