@@ -94,4 +94,19 @@ mod tests {
         }
         assert_eq!(starters("etcd.service", "ExecStart=/usr/bin/etcd"), "");
     }
+
+    #[test]
+    fn of_the_files_that_a_unit_names_only_scripts_are_read() {
+        let dir = tempfile::tempdir().unwrap();
+        for (unit, file) in [("store.service", "start.sh"), ("shipper.service", "huge.log")] {
+            let path = dir.path().join(file);
+            fs::write(&path, "etcd --name a\n").unwrap();
+            let command = format!("ExecStart=/bin/false {}\n", path.display());
+            fs::write(dir.path().join(unit), command).unwrap();
+        }
+
+        let script = format!("{FUNCTIONS}candidate_units *.service");
+        let output = node_shell().args(["-c", &script]).current_dir(&dir).output().unwrap();
+        assert_eq!(String::from_utf8(output.stdout).unwrap(), "store.service\n");
+    }
 }

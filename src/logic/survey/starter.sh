@@ -83,15 +83,26 @@ is_usual_unit() {
 
 # candidate_units FILE…: prints the unit files whose command has etcd in it, or names a script that has.
 candidate_units() {
-  scripts=$(grep -hs '^ExecStart=' "$@" </dev/null | grep -o '/[A-Za-z0-9_./-]*' | sort -u | xargs -r grep -Isl -D skip -d skip etcd)
-  grep -Hs '^ExecStart=' "$@" </dev/null | grep -F -e etcd -e "${scripts:-etcd}" | cut -d : -f 1 | uniq
+  commands=$(grep -Hs '^ExecStart=' "$@" </dev/null)
+  programs=
+  # A command may also name a huge log, or /proc/kmsg, which never ends.
+  for path in $(printf '%s\n' "$commands" | grep -o '/[A-Za-z0-9_./-]*' | sort -u); do
+    if [ -x "$path" ] || [ "${path%.sh}" != "$path" ]; then programs="$programs $path"; fi
+  done
+  # shellcheck disable=SC2086 # these paths have no spaces or wildcards
+  scripts=$(grep -Isl -D skip -d skip etcd /dev/null $programs)
+  printf '%s\n' "$commands" | grep -F -e etcd -e "${scripts:-etcd}" | cut -d : -f 1 | uniq
 }
 
 # find_other_units FOLDER…: prints the stopped services that would run etcd, enabled or not, apart from the usual one.
 find_other_units() {
+  last=
   for folder; do
     shift
-    [ ! -d "$folder" ] || set -- "$@" "$folder"/*.service
+    # /lib is often a link to /usr/lib.
+    # shellcheck disable=SC3013 # dash has it
+    [ ! -d "$folder" ] || [ "$folder" -ef "$last" ] || set -- "$@" "$folder"/*.service
+    last=$folder
   done
   candidate_units "$@" | while read -r file; do
     unit=${file##*/}
