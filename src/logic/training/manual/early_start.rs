@@ -3,6 +3,7 @@
 
 use super::ShellUser;
 use crate::{
+    cluster::{Cluster, ClusterId},
     event::Step,
     logic::{
         script::{Script, ScriptBuilder, Task, layout::ENV_FILE, task_name},
@@ -32,19 +33,18 @@ pub(super) fn add_check(tasks: &mut [Task], node: &NodeContext<'_>, user: ShellU
         .line("# shellcheck disable=SC2016 # the user's shell expands it")
         .var("correction", format!("systemctl stop etcd && {}{move_aside}", user.sudo()))
         .subshell(
-            has_own_data(node),
+            has_own_data(node.cluster, node.cluster_id()),
             r#">/dev/null || { echo '[symptom]'; mistake "$message" "$correction"; }"#,
         )
         .include(&task.probe.text)
         .build();
 }
 
-fn has_own_data(node: &NodeContext<'_>) -> ScriptBuilder {
-    Script::builder().include(data_dir::probe_no_foreign_data(
-        node.cluster,
-        node.cluster_id(),
-        None,
-    ))
+/// Only the log tells whose data it is, and a first start creates the database a moment before it.
+fn has_own_data(cluster: &Cluster, id: ClusterId) -> ScriptBuilder {
+    Script::builder()
+        .line(format!("{} || exit 0", data_dir::has_wal(cluster)))
+        .include(data_dir::probe_no_foreign_data(cluster, id, None))
 }
 
 /// Defines `compare_settings`, which after such a start compares the token and the member list too.
@@ -53,7 +53,8 @@ pub(super) fn compare_function(node: &NodeContext<'_>) -> ScriptBuilder {
     if node.inputs.assignment.is_some() {
         return function;
     }
-    function.subshell(has_own_data(node), ">/dev/null || data=/nonexistent")
+    function
+        .subshell(has_own_data(node.cluster, node.cluster_id()), ">/dev/null || data=/nonexistent")
 }
 
 /// Lets the probe of the settings fail for the line that has caused such a start.
@@ -61,11 +62,36 @@ pub(super) fn with_first_settings(mut task: Task, node: &NodeContext<'_>) -> Tas
     if node.inputs.assignment.is_none() {
         task.probe = Script::builder()
             .subshell(&task.probe.text, "|| exit")
-            .subshell(has_own_data(node), "&& exit 0")
+            .subshell(has_own_data(node.cluster, node.cluster_id()), "&& exit 0")
             .include(compare_function(node))
             .include(READ_SETTINGS)
             .line(format!("read_settings {ENV_FILE} | compare_settings ''"))
             .build();
     }
     task
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+    use crate::{cluster::file::tests::lab, logic::script::node_shell};
+
+    #[test]
+    fn a_member_in_the_middle_of_its_first_start_has_made_no_mistake() {
+        let dir = tempfile::tempdir().unwrap();
+        let cluster = Cluster { data_dir: dir.path().to_owned(), ..lab() };
+        let probe = String::from(has_own_data(&cluster, ClusterId(7)));
+        let passes_with = |file: &str, content: &[u8]| {
+            let path = dir.path().join("member").join(file);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, content).unwrap();
+            node_shell().args(["-c", &probe]).output().unwrap().status.success()
+        };
+
+        assert!(passes_with("snap/db", &b"members ".repeat(4096)));
+        assert!(passes_with("wal/0.wal", &[0x10, 7]));
+        assert!(!passes_with("wal/0.wal", &[0x10, 8]), "the ID of another cluster");
+    }
 }
