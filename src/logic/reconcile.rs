@@ -155,7 +155,7 @@ impl Inputs<'_> {
         let file = if is_older_file {
             self.known.and_then(|lock| lock.file.clone())
         } else {
-            Some(FileVersion::with_newest_serial(self.digest, surveys))
+            Some(FileVersion::with_newest_serial(self, surveys))
         };
         let client_listeners =
             self.known.map(|lock| lock.remaining_listeners(surveys)).unwrap_or_default();
@@ -243,7 +243,7 @@ impl Assessment {
             .flat_map(|existing| differences::of_cluster(inputs.cluster, existing, all))
             .collect();
         let undone = file_version::undone(inputs, all, &differences);
-        let (file, replaced) = file_version::next_record(inputs.digest, all, &differences);
+        let (file, replaced) = file_version::next_record(inputs, all, &differences);
 
         let observer = observe::Observer { inputs, surveys: all, existing: existing.as_deref() };
         let observation = observer.observe(!undone.is_empty());

@@ -55,12 +55,17 @@ impl FileVersion {
         Digest::of(lines.join("\n").as_bytes())
     }
 
-    /// Pairs the local file's digest with the highest serial on the nodes.
+    /// Pairs the local file's digest with the highest serial on the nodes. A node that could not be
+    /// read may be the only one that has it, so the lock's serial then counts too.
     pub fn with_newest_serial(
-        digest: &Digest,
+        inputs: Inputs<'_>,
         surveys: &BTreeMap<MemberName, SurveyedNode>,
     ) -> Self {
-        Self { serial: newest(surveys).map_or(0, |newest| newest.serial), digest: digest.clone() }
+        let lacks_node =
+            inputs.cluster.members.iter().any(|member| !surveys.contains_key(&member.name));
+        let in_lock = inputs.known.and_then(|lock| lock.file.as_ref()).filter(|_| lacks_node);
+        let serials = newest(surveys).into_iter().chain(in_lock).map(|file| file.serial);
+        Self { serial: serials.max().unwrap_or(0), digest: inputs.digest.clone() }
     }
 
     pub(super) fn task(&self, step: Step, replaced: &[ReplacedValue]) -> Task {
@@ -85,7 +90,7 @@ impl FileVersion {
 
 /// What a node records once it has been changed with this file, which has these `differences`.
 pub(super) fn next_record(
-    digest: &Digest,
+    inputs: Inputs<'_>,
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     differences: &[Difference],
 ) -> (FileVersion, Vec<ReplacedValue>) {
@@ -96,9 +101,9 @@ pub(super) fn next_record(
     let new = fingerprints(Side::New);
     let old = &fingerprints(Side::Old) - &new;
 
-    let is_other = newest(surveys).is_none_or(|newest| newest.digest != *digest)
+    let is_other = newest(surveys).is_none_or(|newest| newest.digest != *inputs.digest)
         || old.iter().any(|value| !values.contains_key(value));
-    let seen = FileVersion::with_newest_serial(digest, surveys);
+    let seen = FileVersion::with_newest_serial(inputs, surveys);
     let serial = seen.serial.saturating_add(u64::from(is_other));
 
     values.retain(|value, _| !new.contains(value));

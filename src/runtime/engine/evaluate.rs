@@ -80,7 +80,7 @@ impl Overview {
         continues
     }
 
-    fn inputs<'a>(&'a self, config: &'a RunConfig) -> Inputs<'a> {
+    pub(super) fn inputs<'a>(&'a self, config: &'a RunConfig) -> Inputs<'a> {
         inputs(config, self.known.as_ref(), &self.assessment.file.digest)
     }
 

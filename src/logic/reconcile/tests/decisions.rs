@@ -274,6 +274,20 @@ fn an_older_file_is_refused_until_it_is_accepted() {
 }
 
 #[test]
+fn a_file_does_not_become_older_while_the_node_that_was_changed_last_is_off() {
+    let mut world = serving(World::change_elsewhere);
+    world.request.consents.accept_older_file = true;
+    world.known = world.assess().known;
+    world.request.consents.accept_older_file = false;
+
+    let surveys = world.surveys.clone();
+    world.power_off(2);
+    world.known = world.assess().known;
+    world.surveys = surveys;
+    assert_eq!(refusal(&mut world), None);
+}
+
+#[test]
 fn a_stopped_cluster_starts_before_it_grows() {
     for (members, has_lock) in [(3, true), (3, false), (2, true), (2, false), (1, true), (1, false)]
     {

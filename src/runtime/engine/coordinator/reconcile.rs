@@ -15,6 +15,7 @@ use crate::{
         training::manual,
     },
     runtime::engine::{
+        config::RunConfig,
         evaluate::{self, Overview},
         scheduler::progress::{Phase, Round},
     },
@@ -344,7 +345,7 @@ impl Coordinator {
                     && !seen.knows.is_empty()
                     && overview.assessment.observed.restore.is_none() =>
             {
-                self.write_lock(Some(known_cluster(seen, overview)));
+                self.write_lock(Some(known_cluster(seen, overview, &self.config)));
             }
             (
                 RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well },
@@ -405,7 +406,7 @@ fn lock_not_removed(path: &Path, error: &io::Error) -> Diagnosis {
 }
 
 /// The new contents of `cluster.lock`: the cluster as a verified member reports it.
-fn known_cluster(seen: &MemberSeen, overview: &Overview) -> KnownCluster {
+fn known_cluster(seen: &MemberSeen, overview: &Overview, config: &RunConfig) -> KnownCluster {
     let Overview { assessment, surveys, .. } = overview;
     let previous = assessment.known.as_ref();
     KnownCluster {
@@ -415,6 +416,6 @@ fn known_cluster(seen: &MemberSeen, overview: &Overview) -> KnownCluster {
         client_listeners: previous.map(|lock| lock.client_listeners.clone()).unwrap_or_default(),
         has_pending_changes: previous.is_some_and(|lock| lock.has_pending_changes),
         accepts_old_ca: previous.is_some_and(|lock| lock.accepts_old_ca),
-        file: Some(FileVersion::with_newest_serial(&assessment.file.digest, surveys)),
+        file: Some(FileVersion::with_newest_serial(overview.inputs(config), surveys)),
     }
 }
