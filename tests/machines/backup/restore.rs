@@ -144,7 +144,7 @@ pub(crate) fn in_a_terminal_a_restore_has_the_screen_of_up(lab: &Lab) {
 
     // A repair from that screen must not restore again.
     lab.run_on(N3, "systemctl stop etcd\n");
-    screen.wait_for("quorate can repair this.");
+    screen.wait_for("│ quorate can repair this.");
     screen.choose(LEFT, "▸ Repair");
     screen.answer("Start etcd on icc-etcd-3.", "\r");
     screen.wait_for("Bring back icc-etcd-3");

@@ -22,7 +22,7 @@ pub(crate) fn nodes_back_up_by_themselves_and_a_failure_is_reported(lab: &Lab) {
     let manual = format!("practice_{N1}_19990101T000000Z_before-upgrade.db");
     lab.run_on(N1, &format!("mkdir -p {DIR}; mount -t tmpfs tmpfs {DIR}; : >{DIR}/{manual}\n"));
     cluster.backup = Some("schedule = '*:*:0/3'\nkeep = 2".to_owned());
-    cluster.run(&["status"]).assert_exit(4).assert_prints("makes no scheduled backups");
+    cluster.run(&["status"]).assert_exit(4).assert_prints("-3 make no scheduled backups");
     cluster.run(&["up"]).assert_exit(0);
     wait_until("the timer saves a backup", || list().contains("_scheduled.db"));
     let first = list().lines().find(|name| name.ends_with("_scheduled.db")).map(str::to_owned);
