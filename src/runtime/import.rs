@@ -70,6 +70,8 @@ struct Node {
     survey: Result<NodeSurvey, String>,
     /// The survey of a machine whose etcd is not running. Only its certificates are of use.
     stopped: Option<NodeSurvey>,
+    /// Whether the survey has failed, and nothing shows that the member is down.
+    may_be_up: bool,
 }
 
 struct NodeSurvey {

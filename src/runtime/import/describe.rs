@@ -347,8 +347,9 @@ impl Discovery {
         for node in nodes.iter().filter(|node| !is_shared || node.member == first_node.member) {
             let tls = &self.cluster.tls;
             let name = &node.member.name;
+            let is_down = node.survey.is_err() && !node.may_be_up;
             match self.add_pair(node, pair, [tls.cert_of(name), tls.key_of(name)]) {
-                Err(_) if node.survey.is_err() && self.running.quorum => self.leave_out(name),
+                Err(_) if is_down && self.running.quorum => self.leave_out(name),
                 added => added?,
             }
         }

@@ -22,7 +22,7 @@ use crate::{
             self, Answer, Facts,
             facts::RunningEtcd,
             inspect::{self, Inspection},
-            local_etcd,
+            local_etcd, peer_ports,
             process::Process,
             settings,
         },
@@ -128,6 +128,7 @@ pub fn discover(
 
     let mut nodes = survey_members(connector, entry, &running, logins, survey, cancel)?;
     nodes.sort_by(|a, b| a.member.name.cmp(&b.member.name));
+    mark_dead_members(host, &mut nodes).map_err(|reason| entry.error(reason))?;
     let surveyed = nodes
         .iter()
         .filter_map(|node| Some((node.member.name.as_str(), node.survey.as_ref().ok()?)));
@@ -241,17 +242,33 @@ fn survey_members(
             Some(survey) => (None, Ok(survey)),
             None => log_in_and_survey(connector, entry, &member, cancel),
         };
+        let may_be_up = survey.is_err();
         let survey = survey.and_then(|survey| match &survey.facts.process {
             Some(_) if !members::matches(listed, running.cluster, &survey.facts) => {
                 Err("its machine runs another member".to_owned())
             }
             _ => Ok(survey),
         });
-        Node { listed: listed.clone(), member, jump, survey, stopped: None }
+        Node { listed: listed.clone(), member, jump, survey, stopped: None, may_be_up }
     });
 
     let nodes: Result<Vec<_>, _> = nodes.into_iter().collect();
     nodes.map_err(|_| entry.error("internal error; report it".to_owned()))
+}
+
+/// A failed login does not show that a member is down, so the first machine tries its peer port.
+fn mark_dead_members(host: &mut dyn Host, nodes: &mut [Node]) -> Result<(), String> {
+    let in_doubt: Vec<_> =
+        nodes.iter().filter(|node| node.may_be_up).map(|node| node.listed.clone()).collect();
+    if in_doubt.is_empty() {
+        return Ok(());
+    }
+
+    let silent = peer_ports::silent(&in_doubt, &run(host, &peer_ports::script(&in_doubt))?);
+    for node in nodes.iter_mut().filter(|node| silent.contains(&node.listed)) {
+        node.may_be_up = false;
+    }
+    Ok(())
 }
 
 /// The member's address may be on a private network, so the first machine is tried as a jump host.

@@ -79,6 +79,7 @@ fn node(n: u64) -> Node {
         },
         jump: None,
         stopped: None,
+        may_be_up: false,
         survey: Ok(NodeSurvey { facts, certificates, problem: None, has_expired: false }),
     }
 }
@@ -219,6 +220,18 @@ fn a_member_that_is_down_is_imported_only_if_the_others_share_its_certificate() 
     let found = own_pairs.unwrap();
     assert_eq!((found.cluster.members.len(), found.keys.len()), (2, 2));
     assert!(found.notes[1].starts_with("n3 is not in the file"), "{:?}", found.notes);
+}
+
+#[test]
+fn a_member_that_may_be_up_is_never_left_out_of_the_file() {
+    let found = import(|n, node| {
+        set_pem(node, PEER_PAIR[0], &n.to_string());
+        if n == 3 {
+            (node.survey, node.may_be_up) = (Err("the login fails".to_owned()), true);
+        }
+    });
+    let message = found.err().unwrap().to_string();
+    assert_eq!(message, "the certificate of n3 cannot be read: the login fails");
 }
 
 #[test]
