@@ -105,9 +105,7 @@ pub(crate) fn link(release: Release, content: Content, lab_dir: &Path) {
     let dir = Path::new(CACHE).join(format!("{release}-{user}-{:.12}", recipe.as_str()));
     let image = Path::new("image").join(release.code_name());
 
-    fs::create_dir_all(CACHE).expect("the image cache");
-    let lock = File::create(dir.with_extension("lock")).expect("a lock file");
-    lock.lock().expect("the image lock");
+    let _lock = lock(&dir);
     if !dir.join(&image).is_dir() {
         let options = Options { dir: dir.clone(), release: Some(release), ..Options::default() };
         practice::build(&options, &mut |_| ()).expect("an image");
@@ -171,10 +169,17 @@ pub(crate) fn etcd_for_arm64() -> File {
     File::open(archive).expect("the archive")
 }
 
+/// Keeps other tests away from an entry of the cache, until the result is dropped.
+fn lock(entry: &Path) -> File {
+    fs::create_dir_all(CACHE).expect("the image cache");
+    let file = File::create(entry.with_extension("lock")).expect("a lock file");
+    file.lock().expect("the lock");
+    file
+}
+
 /// Runs `script` with `path` and `args`, unless `path` exists.
 fn create_once(path: &Path, script: &str, args: &[&str]) {
-    let lock = File::create(path.with_extension("lock")).expect("a lock file");
-    lock.lock().expect("the lock");
+    let _lock = lock(path);
     if !path.exists() {
         let output = Command::new("sh").args(["-c", script, "sh"]).arg(path).args(args).output();
         let output = output.expect("sh");
