@@ -22,6 +22,7 @@ mod login;
 mod loss;
 mod messages;
 mod packages;
+mod relay;
 mod secrets;
 mod setups;
 mod sharing;

@@ -21,4 +21,4 @@ ss -Htn state established 'sport = :2379' 2>/dev/null | awk '{ sub(/:2379$/, ":"
 
 # An application on a node needs no rule of its own. etcd connects to itself, and quorate through sshd or a shell.
 ss -Htnp state established 'dport = :2379' 2>/dev/null | grep -F 'users:' |
-  grep -vE '"(etcd|sshd[^"]*|dropbear|bash|cat)"' | awk '{ print "local-client", $4 }'
+  grep -vE '"(etcd|sshd[^"]*|dropbear|bash|dd|cat)"' | awk '{ print "local-client", $4 }'

@@ -19,9 +19,13 @@ use crate::base::sanitize;
 
 /// Prints $2, connects to host $0 on port $1, prints $2 again, and relays bytes both ways. The first
 /// job ends an attempt whose channel has closed, because sshd counts a session until its process ends.
+///
+/// `cat` cannot relay: that of uutils 0.8 and 0.9 uses splice(2), which keeps sshd's pipe locked while
+/// the socket is idle or full, and so hangs the whole connection. With `bs`, `dd` passes on each partial
+/// read at once. `status/client_port.sh` knows these programs by name, to tell them from applications.
 const SCRIPT: &str = "printf %s \"$2\"; { read -r _; kill $$; } <&0 >&- 2>&- & \
      exec 3<>\"/dev/tcp/$0/$1\"; failed=$?; exec 2>/dev/null; kill -9 %%; wait; [ $failed = 0 ] || exit; \
-     printf %s \"$2\"; cat <&3 & exec >&-; cat >&3; kill %%";
+     printf %s \"$2\"; dd bs=65536 <&3 & exec >&-; dd bs=65536 >&3; kill %%";
 
 /// The limit on the output of the login shell.
 const MAX_BANNER_BYTES: usize = 64 * 1024;
@@ -44,8 +48,8 @@ impl Relay {
     }
 
     /// Waits until bash runs. The time of a slow login shell says nothing about the destination.
-    pub(super) fn await_bash(mut self) -> Result<Self, HostError> {
-        match self.read_nonce(Instant::now(), REQUEST_TIMEOUT) {
+    pub(super) fn await_bash(mut self, timeout: Duration) -> Result<Self, HostError> {
+        match self.read_nonce(Instant::now(), timeout) {
             Err(HostError::Unreachable { reason, .. }) => Err(HostError::NoForwarding { reason }),
             result => result.map(|()| self),
         }

@@ -2,6 +2,7 @@
 //! may be silent, through bash. If the node refuses one way, the other is used.
 
 use std::{
+    collections::BTreeMap,
     net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
     time::{Duration, Instant},
 };
@@ -10,16 +11,32 @@ use super::{
     HostError,
     bash_relay::Relay,
     channel_source::ChannelSource,
+    script_runner::REQUEST_TIMEOUT,
     session::{ChannelKind, OpenError, WaitError},
     tunnel::{self, Tunnel},
 };
+
+/// How long a port that bash has found closed is not tried through bash again. Polls are more frequent.
+const CLOSED_LIFETIME: Duration = Duration::from_secs(5);
+
+/// What is known about sshd's forwarding.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Forwarding {
+    #[default]
+    Unknown,
+    Works,
+    /// By sshd's settings, or by SELinux.
+    Refused,
+}
 
 #[derive(Default)]
 pub(super) struct Dialer {
     /// `None` if nobody shares the connection, so that a tunnel may hang.
     pub(super) own_address: Option<IpAddr>,
-    refuses_forwarding: bool,
+    forwarding: Forwarding,
     lacks_bash: bool,
+    /// When bash last failed to connect to each address at which sshd had failed too.
+    closed_at: BTreeMap<SocketAddr, Instant>,
 }
 
 impl Dialer {
@@ -30,7 +47,7 @@ impl Dialer {
         to: &[SocketAddr],
         timeout: Duration,
     ) -> Vec<Result<Tunnel, HostError>> {
-        if self.refuses_forwarding {
+        if self.forwarding == Forwarding::Refused {
             return self.relay_all(channels, to, timeout);
         }
         if !self.lacks_bash && to.iter().any(|to| self.is_other_machine(to.ip())) {
@@ -42,10 +59,15 @@ impl Dialer {
             }
         }
 
-        let forwarded = forward_all(channels, to, timeout);
-        self.refuses_forwarding =
+        let forwarded = self.forward_all(channels, to, timeout);
+        let is_prohibited =
             forwarded.iter().any(|tunnel| matches!(tunnel, Err(HostError::NoForwarding { .. })));
-        if self.refuses_forwarding { self.relay_all(channels, to, timeout) } else { forwarded }
+        if is_prohibited { self.relay_all(channels, to, timeout) } else { forwarded }
+    }
+
+    /// Called for each script, because it may start etcd.
+    pub(super) fn forget_closed_ports(&mut self) {
+        self.closed_at.clear();
     }
 
     fn is_other_machine(&self, ip: IpAddr) -> bool {
@@ -62,7 +84,7 @@ impl Dialer {
     ) -> Vec<Result<Tunnel, HostError>> {
         let mut relays = Vec::new();
         for &to in to {
-            let has_no_choice = relays.is_empty() && self.refuses_forwarding;
+            let has_no_choice = relays.is_empty() && self.forwarding == Forwarding::Refused;
             match if has_no_choice {
                 channels.command_channel()
             } else {
@@ -74,35 +96,88 @@ impl Dialer {
             }
         }
 
-        let relays: Vec<_> = relays.into_iter().map(|relay| relay?.await_bash()).collect();
+        let relays: Vec<_> =
+            relays.into_iter().map(|relay| relay?.await_bash(REQUEST_TIMEOUT)).collect();
         let started_at = Instant::now();
         relays.into_iter().map(|relay| relay?.connect(started_at, timeout)).collect()
     }
-}
 
-/// Stops at a tunnel that hangs or is prohibited.
-fn forward_all(
-    channels: &mut ChannelSource,
-    to: &[SocketAddr],
-    timeout: Duration,
-) -> Vec<Result<Tunnel, HostError>> {
-    let mut tunnels = Vec::new();
-    for &to in to {
-        let opened = channels.open(&ChannelKind::Tunnel(to.ip().to_string(), to.port()), timeout);
-        let is_blocked = matches!(
-            opened,
-            Err(_) | Ok(Err(OpenError::Pending | OpenError::Wait(WaitError::TimedOut(_))))
-        );
-        let channel =
-            opened.and_then(|opened| opened.map_err(|e| tunnel::classify_open_error(e, to)));
-        let is_prohibited = matches!(channel, Err(HostError::NoForwarding { .. }));
-        tunnels.push(channel.map(|channel| Tunnel::new(channel, timeout)));
-        if is_blocked {
-            channels.leave_hanging_tunnel();
+    /// Stops at a tunnel that hangs or is refused by policy.
+    fn forward_all(
+        &mut self,
+        channels: &mut ChannelSource,
+        to: &[SocketAddr],
+        timeout: Duration,
+    ) -> Vec<Result<Tunnel, HostError>> {
+        let mut tunnels = Vec::new();
+        for &to in to {
+            let kind = ChannelKind::Tunnel(to.ip().to_string(), to.port());
+            let opened = channels.open(&kind, timeout);
+            let is_blocked = matches!(
+                opened,
+                Err(_) | Ok(Err(OpenError::Pending | OpenError::Wait(WaitError::TimedOut(_))))
+            );
+            let is_refused = matches!(opened, Ok(Err(OpenError::Refused(_))));
+            let channel =
+                opened.and_then(|opened| opened.map_err(|e| tunnel::classify_open_error(e, to)));
+
+            tunnels.push(match channel {
+                Ok(channel) => {
+                    self.forwarding = Forwarding::Works;
+                    Ok(Tunnel::new(channel, timeout))
+                }
+                Err(error @ HostError::NoForwarding { .. }) => {
+                    self.forwarding = Forwarding::Refused;
+                    Err(error)
+                }
+                Err(error) if is_refused && self.suspects_denial(to) => {
+                    self.retry_through_bash(channels, to, timeout).unwrap_or(Err(error))
+                }
+                Err(error) => Err(error),
+            });
+            if is_blocked {
+                channels.leave_hanging_tunnel();
+            }
+            if is_blocked || self.forwarding == Forwarding::Refused {
+                break;
+            }
         }
-        if is_blocked || is_prohibited {
-            break;
-        }
+        tunnels
     }
-    tunnels
+
+    /// If SELinux denies a tunnel, sshd answers "connect failed", as it does for a closed port.
+    fn suspects_denial(&self, to: SocketAddr) -> bool {
+        let is_closed = self.closed_at.get(&to).is_some_and(|at| at.elapsed() < CLOSED_LIFETIME);
+        self.forwarding == Forwarding::Unknown
+            && !self.lacks_bash
+            && !self.is_other_machine(to.ip())
+            && !is_closed
+    }
+
+    /// Returns `None` if sshd's error remains the result.
+    fn retry_through_bash(
+        &mut self,
+        channels: &ChannelSource,
+        to: SocketAddr,
+        timeout: Duration,
+    ) -> Option<Result<Tunnel, HostError>> {
+        // Callers take a failure after the full timeout for silence, and not for a closed port.
+        let patience = timeout / 2;
+        let started_at = Instant::now();
+        let relayed = channels.try_command_channel().and_then(|channel| {
+            Relay::start(channel, to)?.await_bash(patience)?.connect(started_at, timeout)
+        });
+
+        match relayed {
+            Ok(_) => self.forwarding = Forwarding::Refused,
+            Err(HostError::Cancelled) => {}
+            Err(error) => {
+                self.lacks_bash = matches!(error, HostError::NoForwarding { .. })
+                    && started_at.elapsed() < patience;
+                self.closed_at.insert(to, Instant::now());
+                return None;
+            }
+        }
+        Some(relayed)
+    }
 }

@@ -309,6 +309,7 @@ impl Host for SshHost {
         sink: &mut dyn FnMut(usize, Stream, &str),
     ) -> Result<Vec<ScriptOutput>, HostError> {
         let root = self.connection_info.user == "root";
+        self.dialer.forget_closed_ports();
         let mut answers = Vec::with_capacity(calls.len());
         for group in calls.chunk_by(|a, b| a.as_root == b.as_root || root) {
             answers.extend(self.run_batch(group, answers.len(), sink)?);

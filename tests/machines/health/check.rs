@@ -147,7 +147,7 @@ pub(crate) fn a_healthy_cluster_is_up_whatever_its_settings(lab: &Lab) {
     members().assert_exit(0);
     sshd("DisableForwarding yes");
     members().assert_exit(0);
-    let left = "rm /etc/ssh/sshd_config.d/hard.conf; systemctl reload ssh; pgrep -x cat || :\n";
+    let left = "rm /etc/ssh/sshd_config.d/hard.conf; systemctl reload ssh; pgrep -x dd || :\n";
     assert_eq!(lab.run_on("icc-etcd-2", left), "", "nothing that carried a connection is left");
     lab.run_on(
         "icc-etcd-3",
