@@ -4,6 +4,8 @@
 //! exceeded. The limits also apply to the build of `scripts/try`, which `--profile dev` measures.
 #![expect(clippy::print_stdout, reason = "the results go to stdout")]
 
+#[path = "../tests/shared/isolation.rs"]
+mod isolation;
 #[path = "terminal/quickest.rs"]
 mod quickest;
 #[expect(clippy::expect_used, reason = "the samples are test code")]
@@ -19,7 +21,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use assert_cmd::Command;
+use assert_cmd::assert::OutputAssertExt;
 
 use self::quickest::quickest;
 
@@ -46,9 +48,8 @@ fn main() -> Result<(), Box<dyn Error>> {
 
 /// Runs quorate in `dir`, and returns how long it took.
 fn quorate(dir: &Path, args: &str) -> Duration {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
-    command.args(args.split(' ')).current_dir(dir).env("QUORATE_STATE", dir.join("state"));
-    command.env("QUORATE_PRACTICE_DIR", dir.join("no-machines"));
+    let mut command = isolation::command(isolation::program(), dir.join("state"));
+    command.args(args.split(' ')).current_dir(dir);
 
     let started_at = Instant::now();
     command.assert().success();

@@ -95,6 +95,38 @@ fn the_scripts_build_with_the_same_settings() {
     }
 }
 
+/// A test that started quorate in another way would read and change the user's own clusters.
+#[test]
+fn tests_start_the_program_only_in_isolation() {
+    let exempt = ["tests/architecture.rs", "tests/shared/isolation.rs"];
+    let pending = ["tests/docs.rs", "tests/ssh/"];
+    let mut files = ["tests", "benches"].map(|name| product_files(&root().join(name))).concat();
+    assert!(files.len() > 200, "only {} files were found", files.len());
+    files.retain(|(path, code)| {
+        let bypasses = ["CARGO_BIN_EXE_quorate", "cargo_bin", "Command::new(program())"];
+        bypasses.iter().any(|bypass| code.contains(bypass))
+            && !exempt.contains(&path.as_str())
+            && !pending.iter().any(|name| path.starts_with(name))
+    });
+
+    let paths: Vec<_> = files.iter().map(|(path, _)| path).collect();
+    assert!(paths.is_empty(), "use tests/shared/isolation.rs in {paths:?}");
+}
+
+#[test]
+fn scripts_and_tests_isolate_the_same_variables() {
+    let names = |path| -> BTreeSet<_> {
+        let text = text(path);
+        let words = text.split(|c: char| !c.is_ascii_uppercase() && c != '_');
+        let is_name = |word: &&str| word.starts_with("QUORATE_") || word.starts_with("XDG_");
+        words.filter(is_name).filter(|name| *name != "QUORATE_BIN").map(str::to_owned).collect()
+    };
+
+    let of_tests = names("tests/shared/isolation.rs");
+    assert!(of_tests.contains("QUORATE_STATE"), "{of_tests:?}");
+    assert_eq!(names("scripts/testing/isolate.sh"), of_tests);
+}
+
 /// The folders of `src` that only group modules. `app` and `cli` count as one module each.
 const GROUPS: [&str; 4] = ["base", "logic", "runtime", "ui"];
 

@@ -3,6 +3,8 @@
 
 #[path = "cli/habits.rs"]
 mod habits;
+#[path = "shared/isolation.rs"]
+mod isolation;
 
 use std::{
     env, fs, net::TcpListener, os::unix::fs::PermissionsExt, process::Command, time::Duration,
@@ -24,10 +26,8 @@ fn cluster_folder() -> TempDir {
 }
 
 fn quorate(dir: &TempDir, args: &str) -> Command {
-    let built = || env!("CARGO_BIN_EXE_quorate").into();
-    let mut command = Command::new(env::var_os("QUORATE_BIN").unwrap_or_else(built));
-    command.args(args.split(' ')).current_dir(dir).env("QUORATE_STATE", dir.path().join("state"));
-    command.env("HOME", dir.path()).env("QUORATE_PRACTICE_DIR", dir.path().join("no-machines"));
+    let mut command = isolation::command(isolation::program(), dir.path().join("state"));
+    command.args(args.split(' ')).current_dir(dir).env("HOME", dir.path());
     command
 }
 
@@ -68,9 +68,7 @@ fn a_plan_notes_an_unsupported_or_untested_release_and_succeeds() {
 #[test]
 fn an_import_without_a_valid_login_writes_nothing() {
     let dir = tempfile::tempdir().expect("a directory");
-    let mut command = assert_cmd::Command::new(env!("CARGO_BIN_EXE_quorate"));
-    let output =
-        command.args(["import", "jo@", "--into"]).arg(dir.path().join("prod")).assert().code(2);
+    let output = quorate(&dir, "import jo@ --into").arg(dir.path().join("prod")).assert().code(2);
     let message = String::from_utf8_lossy(&output.get_output().stderr).into_owned();
     assert!(message.contains("as [USER@]HOST[:PORT]. No machine found."), "{message}");
     assert!(!dir.path().join("prod").exists());

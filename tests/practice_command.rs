@@ -5,6 +5,9 @@
     reason = "clippy does not treat test helpers as tests"
 )]
 
+#[path = "shared/isolation.rs"]
+mod isolation;
+
 use std::{
     fs,
     path::Path,
@@ -17,7 +20,8 @@ use quorate::{
     runtime::practice::{self, Error, Options, State},
 };
 
-const SUBNET: &str = "198.18.31";
+/// Below the user's own subnets, such as those of `quorate practice` and `quorate course test`.
+const SUBNET: &str = "198.18.24";
 const FIRST: &str = "icc-etcd-1";
 
 /// Deletes the machines even if the test fails.
@@ -220,7 +224,8 @@ fn invalid_options_are_usage_errors() {
         (&["up", "--yes", "--dir", "mine", "--subnet", "198.18.27.0"], "such as /var/lib/mine"),
         (&["up", "--yes", "--dir", MISSING_DIR, "--subnet", "198.18.27.1"], "198.18.30.0"),
     ] {
-        let mut program = Command::new(env!("CARGO_BIN_EXE_quorate"));
+        let state = tempfile::tempdir().expect("a directory");
+        let mut program = isolation::command(isolation::program(), &state);
         let output = program.arg("practice").args(args).output().expect("quorate starts");
         let stderr = String::from_utf8_lossy(&output.stderr);
         assert_eq!(output.status.code(), Some(2), "{args:?}: {stderr}");
@@ -255,7 +260,8 @@ fn assert_conflicts_refused(options: &Options) {
 }
 
 fn assert_repair_names_the_dir(options: &Options) {
-    let mut status = Command::new(env!("CARGO_BIN_EXE_quorate"));
+    let state = tempfile::tempdir().expect("a directory");
+    let mut status = isolation::command(isolation::program(), &state);
     status.args(["practice", "status", "--dir"]).arg(&options.dir);
     let output = status.output().expect("quorate starts");
     let advice = format!("`quorate practice up --dir {}` repairs it", options.dir.display());

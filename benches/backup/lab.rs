@@ -1,12 +1,15 @@
 //! A cluster of three practice machines to fill with data, and how to time commands on it.
 
+#[path = "../../tests/shared/isolation.rs"]
+mod isolation;
+
 use std::{
     env,
     error::Error,
     fs,
     net::Ipv4Addr,
     ops::RangeInclusive,
-    path::Path,
+    path::{Path, PathBuf},
     process::{Command, Stdio},
     time::Instant,
 };
@@ -43,10 +46,10 @@ impl Lab<'_> {
     /// Returns the peak resident memory in MB. `QUORATE` overrides the binary.
     pub(crate) fn quorate(&self, args: &[&str]) -> Result<f64> {
         let report = self.dir.join("peak-kib");
-        let mut time = Command::new("time");
-        let program = env::var_os("QUORATE").unwrap_or(env!("CARGO_BIN_EXE_quorate").into());
+        let mut time = isolation::command("time", self.dir.join("state"));
+        let program = env::var_os("QUORATE").map_or_else(isolation::program, PathBuf::from);
         time.args(["-f", "%M", "-o"]).arg(&report).arg(program);
-        time.args(args).arg(self.dir).arg("--plain").env("QUORATE_STATE", self.dir.join("state"));
+        time.args(args).arg(self.dir).arg("--plain");
         run(&mut time)?;
         Ok(fs::read_to_string(report)?.trim().parse::<f64>()? * 1024.0 / 1e6)
     }

@@ -1,5 +1,8 @@
 //! Times each method of setting up a cluster, and verifies its result.
 
+#[path = "../../tests/shared/isolation.rs"]
+mod isolation;
+
 use std::{
     env, fs,
     io::Read,
@@ -70,8 +73,8 @@ impl<'a> Contest<'a> {
                  ansible_ssh_common_args=-F none -o UserKnownHostsFile={dir}/known_hosts\n"
             ),
         )?;
-        let quorate = env::var_os("QUORATE").unwrap_or(env!("CARGO_BIN_EXE_quorate").into());
-        Ok(Self { lab, quorate: quorate.into(), venv, work_dir: place })
+        let quorate = env::var_os("QUORATE").map_or_else(isolation::program, PathBuf::from);
+        Ok(Self { lab, quorate, venv, work_dir: place })
     }
 
     /// Resets the machines, sets up a cluster, and verifies it.
@@ -94,11 +97,8 @@ impl<'a> Contest<'a> {
     }
 
     fn quorate(&self, verb: &[&str]) -> Command {
-        let mut command = Command::new(&self.quorate);
-        command
-            .args(verb)
-            .arg(self.lab.cluster())
-            .env("QUORATE_STATE", self.work_dir.join("state"));
+        let mut command = isolation::command(&self.quorate, self.work_dir.join("state"));
+        command.args(verb).arg(self.lab.cluster());
         command
     }
 

@@ -20,7 +20,6 @@ use std::{
     error::Error,
     fs,
     path::Path,
-    process::Command,
     thread,
     time::{Duration, Instant},
 };
@@ -165,7 +164,7 @@ fn flood(work_dir: &Path) -> Result<[Row; 2]> {
     let file = dir.join("cluster.toml");
     fs::write(&file, flooded::cluster_file())?;
     if !dir.join("ca.pem").exists() {
-        let mut certs = Command::new(quorate());
+        let mut certs = session::isolation::command(quorate(), dir.join("state"));
         certs.args(["certs", "issue"]).arg(&file).arg("--into").arg(&dir);
         if !certs.output()?.status.success() {
             return Err(format!("{certs:?} failed").into());

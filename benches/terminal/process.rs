@@ -8,7 +8,7 @@ use std::{
 
 use super::{
     Result,
-    session::{FRAME_END, Session},
+    session::{FRAME_END, Session, isolation},
 };
 
 /// Columns and rows.
@@ -17,7 +17,7 @@ pub(super) const WINDOW: (u16, u16) = (120, 40);
 pub(super) const TIMEOUT_FACTOR: u32 = 6;
 
 pub(super) fn quorate() -> PathBuf {
-    env::var_os("QUORATE").map_or_else(|| env!("CARGO_BIN_EXE_quorate").into(), PathBuf::from)
+    env::var_os("QUORATE").map_or_else(isolation::program, PathBuf::from)
 }
 
 pub(super) fn ms(time: Duration) -> f64 {

@@ -16,5 +16,7 @@
 mod cluster;
 mod enums;
 mod event;
+#[path = "../shared/isolation.rs"]
+mod isolation;
 mod pki;
 mod stored;

@@ -14,7 +14,7 @@ mod v0_7;
 use std::{
     fs,
     path::{Path, PathBuf},
-    process::{Command, Output},
+    process::Output,
 };
 
 use crossterm::event::KeyCode;
@@ -27,6 +27,8 @@ use quorate::{
 use ratatui::{Terminal, backend::TestBackend};
 use serde_json::Value;
 use tempfile::TempDir;
+
+use crate::isolation;
 
 fn text(path: &Path) -> String {
     fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
@@ -55,9 +57,8 @@ fn copy_folder(folder: &Path, relocate: impl Fn(&str, &Path) -> String) -> TempD
 }
 
 fn quorate(dir: &TempDir, arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
-    command.args(arguments).current_dir(dir.path()).env("QUORATE_STATE", dir.path().join("state"));
-    command.env("HOME", dir.path()).env("QUORATE_PRACTICE_DIR", dir.path().join("no-machines"));
+    let mut command = isolation::command(isolation::program(), dir.path().join("state"));
+    command.args(arguments).current_dir(dir.path()).env("HOME", dir.path());
     command.output().unwrap()
 }
 

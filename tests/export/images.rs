@@ -8,10 +8,9 @@ use std::{
     process::Command,
 };
 
-use assert_cmd::cargo::cargo_bin;
 use ratatui::buffer::Buffer;
 
-use super::{HEALTHY, exported, quorate, read, root};
+use super::{HEALTHY, exported, isolation, program, quorate, read, root};
 use crate::shared::session::Session;
 
 /// Red, green and blue of each pixel.
@@ -124,7 +123,7 @@ fn characters_that_the_font_lacks_are_named() {
 fn a_terminal_shows_the_progress() {
     let dir = tempfile::tempdir().expect("a folder");
     let out = dir.path().join("a.gif").display().to_string();
-    let mut session = Session::start(&cargo_bin("quorate"), &["export", "demo", &out], (80, 24));
+    let mut session = Session::start(&program(), &["export", "demo", &out], (80, 24));
     let (code, screen) = session.wait_for_exit();
     assert!(code == 0 && !screen.contains("Drawing"), "{screen}");
     assert!(session.raw_text().contains("Drawing █"), "{}", session.raw_text());
@@ -134,7 +133,7 @@ fn a_terminal_shows_the_progress() {
 fn only_a_video_needs_another_program() {
     let dir = tempfile::tempdir().expect("a folder");
     let assert_export = |name: &str, code, message: &str| {
-        let mut command = Command::new(cargo_bin("quorate"));
+        let mut command = isolation::command(program(), dir.path().join("state"));
         command.arg("export").arg(root().join(HEALTHY)).args([name, "--from=end"]);
         let done = command.current_dir(&dir).env("PATH", dir.path()).output().expect("it starts");
         let output = String::from_utf8_lossy(&done.stderr);

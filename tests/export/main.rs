@@ -25,7 +25,6 @@ use std::{
     process::{Command, Stdio},
 };
 
-use assert_cmd::cargo::cargo_bin;
 use quorate::{
     cluster::kubeadm,
     logic::record::Record,
@@ -33,6 +32,7 @@ use quorate::{
     ui::export::frames::{RenderOptions, render_picture},
 };
 use ratatui::buffer::Buffer;
+use shared::session::isolation::{self, program};
 
 const HEALTHY: &str = "tests/fixtures/screens/healthy.ndjson";
 /// A check and the repair of a wiped member, with diagnoses, changes and polls as typed details.
@@ -47,7 +47,8 @@ fn root() -> &'static Path {
 
 /// Runs quorate, and returns its exit code and output.
 fn quorate(args: &[&str]) -> (Option<i32>, String) {
-    let done = Command::new(cargo_bin("quorate")).args(args).current_dir(root()).output();
+    let state = tempfile::tempdir().expect("a folder");
+    let done = isolation::command(program(), &state).args(args).current_dir(root()).output();
     let done = done.expect("quorate starts");
     let output = [done.stdout, done.stderr].concat();
     (done.status.code(), String::from_utf8_lossy(&output).into_owned())
@@ -169,7 +170,8 @@ fn a_broken_pipe_is_not_an_error() {
         &["completions", "bash"],
         &["man"],
     ] {
-        let mut child = Command::new(cargo_bin("quorate"))
+        let state = tempfile::tempdir().expect("a folder");
+        let mut child = isolation::command(program(), &state)
             .args(words)
             .current_dir(root())
             .stdin(Stdio::null())
@@ -413,8 +415,7 @@ fn the_report_keeps_the_work_of_earlier_days() {
     let last = runs.join("20261202T100000Z.ndjson");
     std::fs::write(&last, later).expect("written");
     let report = |query: &str| {
-        let mut command = Command::new(cargo_bin("quorate"));
-        let done = command.args(["report", query]).env("QUORATE_STATE", state.path()).output();
+        let done = isolation::command(program(), &state).args(["report", query]).output();
         String::from_utf8_lossy(&done.expect("quorate starts").stdout).into_owned()
     };
     for (query, runs, by_hand) in

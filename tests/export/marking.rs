@@ -11,14 +11,13 @@ use std::{
     process::{Command, Output},
 };
 
-use assert_cmd::cargo::cargo_bin;
 use quorate::logic::training::course::Course;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use unicode_normalization::UnicodeNormalization;
 
 use super::{
-    quorate, read, root,
+    isolation, program, quorate, read, root,
     samples::{report_of, write_three_hundred_reports},
 };
 use crate::shared::snapshots::assert_snapshot;
@@ -43,7 +42,7 @@ impl Class {
     }
 
     fn run(&self, args: &[&str]) -> Output {
-        let mut command = Command::new(cargo_bin("quorate"));
+        let mut command = isolation::command(program(), self.0.path().join("state"));
         command.args(["report", "--verify"]).args(args).current_dir(&self.0);
         command.output().expect("quorate starts")
     }
@@ -375,8 +374,8 @@ fn memory_grows_with_the_reports_of_one_cluster_and_not_with_their_pairs() {
         class.add(&format!("{copy}.md"), &report);
     }
     let script = format!("ulimit -d {LIMIT_KB}; exec \"$0\" report --verify class --json");
-    let mut limited = Command::new("sh");
-    limited.args(["-c", &script]).arg(cargo_bin("quorate")).current_dir(&class.0);
+    let mut limited = isolation::command("sh", class.0.path().join("state"));
+    limited.args(["-c", &script]).arg(program()).current_dir(&class.0);
     let output = limited.output().expect("quorate starts");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }

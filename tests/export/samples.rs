@@ -1,6 +1,6 @@
 //! Generated reports and runs. `benches/commands.rs` measures quorate with them too.
 
-use std::{convert::Infallible, fs, path::Path, process::Command};
+use std::{convert::Infallible, fs, path::Path};
 
 use quorate::{
     cluster::Identity,
@@ -14,6 +14,8 @@ use quorate::{
     },
     ui::export::frames::{RenderOptions, render_frames},
 };
+
+use super::isolation;
 
 /// The report of a setup with steps by hand, on machines that were built for the student `name`.
 pub(crate) fn report_of(name: &str, flags: &[&str]) -> String {
@@ -58,7 +60,8 @@ pub(crate) fn report(
     let file = tempfile::NamedTempFile::new().expect("a file");
     fs::write(&file, ids.iter().fold(log, |log, (old, new)| log.replace(old, new)))
         .expect("written");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+    let state = tempfile::tempdir().expect("a folder");
+    let mut command = isolation::command(isolation::program(), &state);
     let output =
         command.arg("report").arg(file.path()).args(flags).output().expect("quorate starts");
     String::from_utf8([output.stdout, output.stderr].concat()).expect("UTF-8")

@@ -1,12 +1,13 @@
 //! `quorate practice delete` asks in a terminal, on a folder whose machines were never started.
 
-use std::{fs, path::Path, process::Command};
+use std::{fs, path::Path};
 
 use tempfile::TempDir;
 
-use crate::shared::session::Session;
-
-const QUORATE: &str = env!("CARGO_BIN_EXE_quorate");
+use crate::shared::session::{
+    Session,
+    isolation::{self, program},
+};
 
 /// The folder `practice` in it has the settings of three machines, and seven backups.
 fn machines() -> (TempDir, String) {
@@ -30,7 +31,7 @@ fn machines() -> (TempDir, String) {
 
 fn delete(dir: &str, flags: &[&str]) -> Session {
     let args = [&["practice", "delete", "--dir", dir], flags].concat();
-    Session::start(Path::new(QUORATE), &args, (100, 24))
+    Session::start(&program(), &args, (100, 24))
 }
 
 #[test]
@@ -69,8 +70,9 @@ fn an_answer_the_flag_and_a_script_all_delete() {
         assert!(code == 0 && screen.contains("deleting their disks"), "{screen}");
         assert!(!Path::new(&dir).exists());
     }
-    let (_parent, dir) = machines();
-    let output = Command::new(QUORATE).args(["practice", "delete", "--dir", &dir]).output();
+    let (parent, dir) = machines();
+    let mut command = isolation::command(program(), parent.path().join("state"));
+    let output = command.args(["practice", "delete", "--dir", &dir]).output();
     assert_eq!(output.expect("quorate starts").stderr, b"deleted; nothing is left\n");
     assert!(!Path::new(&dir).exists());
 }
@@ -78,11 +80,12 @@ fn an_answer_the_flag_and_a_script_all_delete() {
 #[test]
 #[ignore = "needs root: run scripts/test"]
 fn deleted_machines_are_to_be_created_again_in_the_same_dir() {
-    let (_parent, dir) = machines();
+    let (parent, dir) = machines();
     assert_eq!(delete(&dir, &["--plain", "--yes"]).wait_for_exit().0, 0);
 
     let args = ["practice", "new", "icc-etcd-1", "--dir", &dir];
-    let output = Command::new(QUORATE).args(args).output().expect("quorate starts");
+    let mut command = isolation::command(program(), parent.path().join("state"));
+    let output = command.args(args).output().expect("quorate starts");
     let error = String::from_utf8_lossy(&output.stderr);
     assert!(error.contains(&format!("`quorate practice up --dir {dir}`")), "{error}");
 }
@@ -91,6 +94,6 @@ fn deleted_machines_are_to_be_created_again_in_the_same_dir() {
 fn the_welcome_page_advises_delete_with_the_given_dir() {
     let parent = TempDir::new().expect("a folder");
     let dir = parent.path().join("second").display().to_string();
-    let mut session = Session::start(Path::new(QUORATE), &["practice", "--dir", &dir], (120, 60));
+    let mut session = Session::start(&program(), &["practice", "--dir", &dir], (120, 60));
     session.wait_for("quorate practice delete --dir");
 }

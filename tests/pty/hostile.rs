@@ -1,7 +1,6 @@
 //! Feeds untrusted text into each input, and checks the bytes that reach the terminal.
 
 use std::{
-    ffi::OsString,
     fs,
     path::Path,
     process::{Command, Output},
@@ -10,20 +9,15 @@ use std::{
 use quorate::pki::{Authority, Subject};
 use tempfile::TempDir;
 
+use crate::shared::session::isolation::{self, program};
+
 /// Sequences that set the clipboard and the window title, and reverse the text direction.
 const CONTROL_SEQUENCES: &str = "x\u{1b}]52;c;aGk=\u{7}\u{1b}]0;owned\u{7}\u{9b}2J\u{202e}y";
 /// The control sequences above, escaped for JSON and TOML.
 const ESCAPED: &str = r"x\u001b]52;c;aGk=\u0007\u001b]0;owned\u0007\u009b2J\u202ey";
 
-/// `QUORATE_BIN` names another build, such as an older release that these tests must fail on.
-fn program() -> OsString {
-    std::env::var_os("QUORATE_BIN").unwrap_or_else(|| env!("CARGO_BIN_EXE_quorate").into())
-}
-
 fn quorate(state: &Path, arguments: &[&str]) -> Output {
-    let mut program = Command::new(program());
-    let program = program.args(arguments).env("QUORATE_STATE", state);
-    program.output().expect("quorate starts")
+    isolation::command(program(), state).args(arguments).output().expect("quorate starts")
 }
 
 #[track_caller]
@@ -130,9 +124,9 @@ fn endless_certificate_files_are_refused() {
     ] {
         made(maker, arguments);
         for command in [&["plan", &folder][..], &["certs", "inspect", &folder]] {
-            let mut limited = Command::new("timeout");
+            let mut limited = isolation::command("timeout", &dir);
             limited.arg("120").arg(program()).args(command);
-            let run = limited.env("QUORATE_STATE", dir.path()).output().expect("timeout starts");
+            let run = limited.output().expect("timeout starts");
             assert_eq!(run.status.code(), Some(2), "{command:?} {maker}: {run:?}");
             assert!(String::from_utf8_lossy(&run.stderr).contains(says), "{run:?}");
         }

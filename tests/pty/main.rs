@@ -24,7 +24,7 @@ use std::{
 };
 
 use rustix::process::Signal;
-use shared::session::{MIN_WAIT, Session};
+use shared::session::{MIN_WAIT, Session, isolation};
 
 /// Returns the path of an example program. Builds the examples on first use.
 fn program(name: &str) -> PathBuf {
@@ -207,7 +207,7 @@ fn a_burst_of_keys_is_handled_completely() {
 /// The demo needs no root, network or machines. It pauses on the result, and then writes nothing.
 #[test]
 fn the_demo_plays_to_its_result() {
-    let program = std::path::Path::new(env!("CARGO_BIN_EXE_quorate"));
+    let program = &isolation::program();
     let mut session = Session::start(program, &["demo", "--speed", "16"], (80, 24));
     session.wait_for("REPLAY of");
     session.wait_for("Your cluster is up");

@@ -1,16 +1,17 @@
 //! The mouse, as xterm reports it.
 
-use std::path::Path;
-
-use crate::shared::session::Session;
+use crate::shared::session::{Session, isolation::program};
 
 const F5: &str = "\x1b[15~";
 
 fn replay(environment: &[(&str, &str)]) -> Session {
     let log = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/screens/healthy.ndjson");
-    let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
-    let mut session =
-        Session::start_with_env(program, &["replay", log, "--speed", "16"], (80, 24), environment);
+    let mut session = Session::start_with_env(
+        &program(),
+        &["replay", log, "--speed", "16"],
+        (80, 24),
+        environment,
+    );
     // The bar can reach its end before the page does, and a click on an outdated page is ignored.
     session.wait_for("Your cluster is up.");
     session.wait_for("The end.");

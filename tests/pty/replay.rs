@@ -1,13 +1,16 @@
 //! Replays in a pty: of the demo, of a finished log, and of a log that is still being written.
 
-use std::{fs, io::Write, path::Path};
+use std::{fs, io::Write};
 
-use crate::shared::session::Session;
+use crate::shared::session::{
+    Session,
+    isolation::{self, program},
+};
 
 const HEALTHY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/screens/healthy.ndjson");
 
 fn quorate(arguments: &[&str]) -> Session {
-    Session::start(Path::new(env!("CARGO_BIN_EXE_quorate")), arguments, (80, 24))
+    Session::start(&program(), arguments, (80, 24))
 }
 
 #[test]
@@ -143,13 +146,13 @@ fn an_invalid_log_is_refused_with_a_message() {
 
 #[test]
 fn plain_output_has_the_narrow_table_only_on_a_narrow_terminal() {
-    let (program, words) =
-        (Path::new(env!("CARGO_BIN_EXE_quorate")), ["replay", HEALTHY, "--plain"]);
+    let (program, words) = (&program(), ["replay", HEALTHY, "--plain"]);
     for (columns, heading) in [(80, "clients: the same addresses"), (120, "| IS LEARNER |")] {
         let (code, screen) = Session::start(program, &words, (columns, 40)).wait_for_exit();
         assert!(code == 0 && screen.contains(heading), "{screen}");
     }
-    let piped = std::process::Command::new(program).args(words).output().expect("it starts");
+    let state = tempfile::tempdir().expect("a directory");
+    let piped = isolation::command(program, &state).args(words).output().expect("it starts");
     assert!(String::from_utf8_lossy(&piped.stdout).contains("| IS LEARNER |"));
 }
 

@@ -1,10 +1,10 @@
 //! `quorate report -o` in a terminal, for a lab whose token has no name in it.
 
-use std::{fs, path::Path};
+use std::fs;
 
 use tempfile::TempDir;
 
-use crate::shared::session::Session;
+use crate::shared::session::{Session, isolation::program};
 
 const LOG: &str = include_str!("../fixtures/0.6/lab/state/runs/icc-etcd/20270101T191201Z.ndjson");
 const QUESTION: &str = "Your name, for the report:";
@@ -19,8 +19,7 @@ fn lab() -> TempDir {
 
 fn report(dir: &TempDir, flags: &[&str]) -> Session {
     let environment = [("QUORATE_STATE", dir.path()), ("cd", dir.path())];
-    let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
-    Session::start_with_env(program, &[&["report"], flags].concat(), (120, 24), &environment)
+    Session::start_with_env(&program(), &[&["report"], flags].concat(), (120, 24), &environment)
 }
 
 #[test]

@@ -4,18 +4,21 @@ use std::{
     fs,
     net::{Ipv4Addr, TcpListener},
     path::{Path, PathBuf},
-    process::{self, Command},
+    process,
 };
 
 use rustix::process::Signal;
 use tempfile::TempDir;
 
-use crate::shared::session::Session;
+use crate::shared::session::{
+    Session,
+    isolation::{self, program},
+};
 
 fn start(dir: &TempDir) -> Session {
     let state = dir.path().join("state");
     let environment = [("cd", dir.path()), ("HOME", dir.path()), ("QUORATE_STATE", &state)];
-    Session::start_with_env(Path::new(env!("CARGO_BIN_EXE_quorate")), &[], (100, 36), &environment)
+    Session::start_with_env(&program(), &[], (100, 36), &environment)
 }
 
 fn add_cluster(dir: &TempDir, folder: &str, name: &str) {
@@ -75,9 +78,8 @@ fn a_new_folder_gets_no_connection_and_no_file_even_with_a_known_name() {
     let member = format!("[[members]]\nname = 'db1'\naddress = '{address}'\nssh_port = {port}\n");
     fs::write(&file, format!("{head}{member}")).expect("a file");
 
-    let mut issue = Command::new(env!("CARGO_BIN_EXE_quorate"));
+    let mut issue = isolation::command(program(), dir.path().join("state"));
     issue.args(["certs", "issue"]).current_dir(dir.path().join("clone"));
-    issue.env("QUORATE_STATE", dir.path().join("state"));
     assert!(issue.output().expect("quorate starts").status.success());
     let lock = "version = 1\ncluster = '389eb77955b18410'\nmembers = []\n";
     fs::write(file.with_extension("lock"), lock).expect("a file");

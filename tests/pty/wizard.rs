@@ -21,9 +21,11 @@ use openssl::{
 use quorate::pki::{Authority, Pair, Subject};
 use tempfile::TempDir;
 
-use crate::shared::session::Session;
+use crate::shared::session::{
+    Session,
+    isolation::{self, program},
+};
 
-const QUORATE: &str = env!("CARGO_BIN_EXE_quorate");
 const CERTIFICATES: &str = "Use my files";
 const PURPOSE: &str = "What is the cluster for?";
 
@@ -62,7 +64,7 @@ impl Home {
             ("PATH", path.as_str()),
             ("QUORATE_STATE", &self.path("state")),
         ];
-        Session::start_with_env(Path::new(QUORATE), arguments, size, &environment)
+        Session::start_with_env(&program(), arguments, size, &environment)
     }
 
     fn open_nodes(&self, size: (u16, u16)) -> Session {
@@ -177,9 +179,8 @@ fn a_killed_wizard_keeps_the_answers() {
 fn without_a_terminal_the_usage_is_printed() {
     let state = tempfile::tempdir().expect("a directory");
     for arguments in [&[][..], &["--plain"], &["--json"]] {
-        let output = Command::new(QUORATE)
+        let output = isolation::command(program(), &state)
             .args(arguments)
-            .env("QUORATE_STATE", state.path())
             .stdin(Stdio::null())
             .output()
             .expect("it starts");

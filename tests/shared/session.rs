@@ -1,5 +1,9 @@
 //! The terminal driver: runs a program in a pty, and parses its output with an emulator.
 
+// Every test program with a terminal gets this module from here.
+#[path = "isolation.rs"]
+pub(crate) mod isolation;
+
 use std::{
     ffi::OsStr,
     io::{Read, Write},
@@ -77,15 +81,14 @@ impl Session {
             command.env_remove(name);
         }
         command.env_remove("NO_COLOR");
-        command.env_remove("QUORATE_NO_MOUSE");
         command.env_remove("STY");
         command.env_remove("RUST_BACKTRACE");
         command.env_remove("SSH_AUTH_SOCK");
         let state = tempfile::tempdir().expect("a directory");
-        command.env("QUORATE_STATE", state.path());
-        // The wizard would preselect the user's own practice machines, and connect to them.
-        command.env("QUORATE_PRACTICE_DIR", state.path().join("practice"));
-        // It would also list the clusters in the home directory.
+        for (name, value) in isolation::variables(state.path()) {
+            command.env(name, value);
+        }
+        // The wizard would list the clusters in the home directory.
         command.cwd(state.path());
         for (name, value) in environment {
             match *name {

@@ -5,10 +5,13 @@ use std::{collections::BTreeSet, fs, process::Command};
 use quorate::logic::script::here_doc;
 use tempfile::TempDir;
 
-use crate::support::{
-    application::{Files, SPARE, await_script, install_packages},
-    lab::{Lab, program},
-    scenario::{N2, Scenario},
+use crate::{
+    shared::session::isolation,
+    support::{
+        application::{Files, SPARE, await_script, install_packages},
+        lab::{Lab, program},
+        scenario::{N2, Scenario},
+    },
 };
 
 const UNIT: &str = "test-prometheus";
@@ -92,7 +95,7 @@ pub(crate) fn it_scrapes_all_members_and_alerts_when_one_stops(lab: &Lab) {
 pub(crate) fn every_alert_fires_on_its_condition_and_not_before(_: &Lab) {
     let dir = TempDir::new().expect("a directory");
     let run = |mut command: Command, args: &str| {
-        command.args(args.split(' ')).current_dir(&dir).env("QUORATE_STATE", dir.path());
+        command.args(args.split(' ')).current_dir(&dir);
         let output = command.output().expect("the program");
         assert!(
             output.status.success(),
@@ -102,8 +105,8 @@ pub(crate) fn every_alert_fires_on_its_condition_and_not_before(_: &Lab) {
     };
     fs::write(dir.path().join("cluster.toml"), include_str!("../../../assets/cluster.toml"))
         .expect("a file");
-    run(Command::new(program()), "certs issue");
-    run(Command::new(program()), "connect prometheus --offline --into .");
+    run(isolation::command(program(), &dir), "certs issue");
+    run(isolation::command(program(), &dir), "connect prometheus --offline --into .");
     fs::write(dir.path().join("tests.yml"), RULE_TESTS).expect("a file");
     run(
         Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/promtool")),

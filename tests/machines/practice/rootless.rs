@@ -6,7 +6,7 @@ use quorate::logic::training::course::Course;
 
 use super::computers::SLOW_BOOT;
 use crate::{
-    shared::session::Session,
+    shared::session::{Session, isolation},
     support::{
         cgroup,
         lab::{Lab, program, wait_until},
@@ -266,7 +266,7 @@ pub(crate) fn root_in_a_container_is_refused_before_any_download(lab: &Lab) {
         (shared, "shares its host's cgroup namespace; start it with --cgroupns=private"),
     ] {
         for (program, args) in [(&program(), &["practice", "up"][..]), (&try_script, &[])] {
-            let mut command = Command::new("unshare");
+            let mut command = isolation::command("unshare", lab.state());
             command.args(["--mount", "sh", "-ec", container, "sh"]).arg(program).args(args);
             command.args(["--subnet", &lab.subnet(), "--dir"]).arg(lab.dir());
             let refusal = output_of(&mut command);

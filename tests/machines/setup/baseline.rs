@@ -3,13 +3,13 @@
 use std::{
     env,
     path::{Path, PathBuf},
-    process::Command,
     time::{Duration, Instant},
 };
 
 use quorate::logic::steps::verify::strain::OverloadMetrics;
 
 use crate::{
+    shared::session::isolation,
     speed,
     support::{
         client,
@@ -39,8 +39,8 @@ fn timed_up(lab: &Lab, program: &Path) -> Duration {
 }
 
 fn timed(lab: &Lab, program: &Path, command: &[&str]) -> Duration {
-    let mut run = Command::new(program);
-    run.args(command).args([&lab.file(), "--plain", "--yes"]).env("QUORATE_STATE", lab.state());
+    let mut run = isolation::command(program, lab.state());
+    run.args(command).args([&lab.file(), "--plain", "--yes"]);
     let started_at = Instant::now();
     let output = run.output().expect("a run");
     assert!(output.status.success(), "{output:?}");
@@ -158,8 +158,8 @@ pub(crate) fn the_release_before_replays_a_new_log_and_its_saved_plan_is_applied
 
 fn exchange_plan_and_log(lab: &Lab, older: &Path) {
     let baseline = |args: &[&str]| {
-        let mut command = Command::new(older);
-        let output = command.args(args).env("QUORATE_STATE", lab.state()).output().expect("a run");
+        let mut command = isolation::command(older, lab.state());
+        let output = command.args(args).output().expect("a run");
         assert!(output.status.success(), "{output:?}");
         String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
     };

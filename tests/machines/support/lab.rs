@@ -16,6 +16,8 @@ use quorate::cluster::Release;
 use tempfile::TempDir;
 
 use super::{fixture::Fixture, password, run::RunOutput};
+use crate::shared::session::isolation;
+pub(crate) use crate::shared::session::isolation::program;
 
 const MACHINES: [&str; 7] = [
     "icc-etcd-1",
@@ -29,12 +31,6 @@ const MACHINES: [&str; 7] = [
 /// The machines of a lab of five. [`Lab::nodes`] works for any size.
 pub(crate) const NODES: [&str; 5] =
     ["icc-etcd-1", "icc-etcd-2", "icc-etcd-3", "icc-etcd-4", "icc-etcd-5"];
-
-/// The program under test. `QUORATE_BIN` names another build of it, such as an older release that
-/// a new test must fail on.
-pub(crate) fn program() -> PathBuf {
-    std::env::var_os("QUORATE_BIN").unwrap_or_else(|| env!("CARGO_BIN_EXE_quorate").into()).into()
-}
 
 /// The files that `up` creates and `reset` moves aside.
 pub(crate) const MANAGED_FILES: &str = "/etc/etcd/ca.pem /etc/etcd/kubernetes.pem \
@@ -157,9 +153,9 @@ impl Lab {
     pub(crate) fn practice_offline(&self) -> RunOutput {
         let script = "ip link set lo up; trap '\"$0\" practice stop \"$@\" >&2' EXIT\n\
                       \"$0\" practice --plain --yes \"$@\"";
-        let mut program = Command::new("setsid");
+        let mut program = self.isolated_command();
         program.args(["unshare", "--net", "sh", "-c", script]).arg(self::program());
-        program.args(self.lab_args()).env("QUORATE_STATE", self.state()).stdin(Stdio::null());
+        program.args(self.lab_args());
         let started_at = Instant::now();
         RunOutput::new(&program.output().expect("unshare starts"), started_at.elapsed())
     }
@@ -183,12 +179,8 @@ impl Lab {
     /// Runs its arguments with the lab's state, and without a terminal.
     pub(crate) fn isolated_command(&self) -> Command {
         // A new session has no terminal to prompt on. `setsid` keeps the process ID.
-        let mut program = Command::new("setsid");
-        program.env("QUORATE_STATE", self.state()).stdin(Stdio::null());
-        // A command without a cluster must never fall back to the user's own practice machines.
-        program.env("QUORATE_PRACTICE_DIR", self.state().join("practice"));
-        program.env("XDG_CACHE_HOME", self.state().join("cache"));
-        program.env("USER", "jo").env_remove("SUDO_USER");
+        let mut program = isolation::command("setsid", self.state());
+        program.env("USER", "jo").env_remove("SUDO_USER").stdin(Stdio::null());
         program
     }
 

@@ -11,7 +11,7 @@ use super::{
     guided::open,
 };
 use crate::{
-    shared::session::Session,
+    shared::session::{Session, isolation},
     support::{
         lab::{Lab, program, wait_until},
         run::RunOutput,
@@ -101,8 +101,8 @@ pub(crate) fn a_check_that_cannot_fail_is_reported_with_its_line(lab: &Lab) {
 
 pub(crate) fn a_test_that_is_interrupted_deletes_its_machines(lab: &Lab) {
     let course = new_course(lab, &[("course.toml", "title = 'A'\nmachines = ['a', 'b', 'c']\n")]);
-    let mut command = std::process::Command::new(program());
-    command.args(test_args(lab, &course)).env("QUORATE_STATE", lab.state()).stdin(Stdio::null());
+    let mut command = isolation::command(program(), lab.state());
+    command.args(test_args(lab, &course)).stdin(Stdio::null());
     let mut test = command.spawn().expect("quorate starts");
     wait_until("the machines boot", || lab.dir().join("known_hosts").exists());
     let second = test_course(lab, &course, &[]);

@@ -1,6 +1,6 @@
 //! A student's lab, from the name to the verified report.
 
-use std::{fs, process::Command};
+use std::fs;
 
 use tempfile::TempDir;
 
@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     setup::baseline,
-    shared::session::Session,
+    shared::session::{Session, isolation},
     support::{
         lab::{Lab, program},
         screen::ESC,
@@ -83,8 +83,7 @@ pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name
     session.press("q");
     assert_eq!(session.wait_for_exit().0, 0);
 
-    let mut command = std::process::Command::new(program());
-    let output = command.arg("report").env("QUORATE_STATE", state.path()).output();
+    let output = isolation::command(program(), &state).arg("report").output();
     let report = String::from_utf8(output.expect("quorate starts").stdout).expect("UTF-8");
     for text in [
         "| student | Zoë O'Neil |",
@@ -181,9 +180,9 @@ pub(crate) fn a_lab_from_before_the_baseline_continues(lab: &Lab) {
     let older = baseline::previous_program().expect("an older build");
     let dir = lab.dir().display().to_string();
     let environment = [("QUORATE_STATE", lab.state())];
-    let mut command = Command::new(&older);
+    let mut command = isolation::command(&older, lab.state());
     command.args(["practice", "up", "--yes", "--machines", "3", "--student", "Ada Lovelace"]);
-    let built = command.args(["--dir", &dir, "--subnet", &lab.subnet()]).envs(environment).output();
+    let built = command.args(["--dir", &dir, "--subnet", &lab.subnet()]).output();
     assert!(built.as_ref().is_ok_and(|output| output.status.success()), "{built:?}");
     let mut session = Session::start_with_env(&older, &["up", &lab.file()], (80, 24), &environment);
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
