@@ -3,6 +3,7 @@
 
 use std::{
     fs,
+    path::PathBuf,
     sync::{Arc, Mutex},
     thread,
     time::{Duration, Instant},
@@ -31,8 +32,7 @@ impl Admission {
     pub(crate) fn new(requested: Option<usize>) -> Self {
         let by_cores = thread::available_parallelism().map_or(1, usize::from) / 2 + 2;
         let by_memory = number_in("/proc/meminfo", 0) / LAB_KIB;
-        let by_inotify =
-            number_in("/proc/sys/fs/inotify/max_user_instances", 0) / LAB_INOTIFY_INSTANCES;
+        let by_inotify = free_inotify_instances() / LAB_INOTIFY_INSTANCES;
         let max_labs = (by_cores + 2).min(by_memory).min(by_inotify).clamp(1, MAX_LABS);
         Self {
             usual_labs: requested.unwrap_or(by_cores),
@@ -59,6 +59,16 @@ impl Admission {
         }
         Arc::clone(&ticket)
     }
+}
+
+/// Counts as quorate's check does. The user's own practice machines take some of the limit.
+fn free_inotify_instances() -> usize {
+    let entries = |dir: PathBuf| fs::read_dir(dir).into_iter().flatten().flatten();
+    let files = entries("/proc".into()).flat_map(|process| entries(process.path().join("fd")));
+    let targets = files.filter_map(|file| fs::read_link(file.path()).ok());
+    let used = targets.filter(|target| target.as_os_str() == "anon_inode:inotify").count();
+
+    number_in("/proc/sys/fs/inotify/max_user_instances", 0).saturating_sub(used)
 }
 
 /// The sum over all cores. It is the fourth number in `/proc/stat`, in hundredths of a second.

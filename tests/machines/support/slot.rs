@@ -47,10 +47,13 @@ impl Slot {
         (0..=u8::MAX).filter(exists).filter_map(Self::lock).for_each(drop);
     }
 
-    /// An empty slot for `network`, unless another test run has it.
+    /// An empty slot for `network`, unless another test run has it, or the subnet is in use.
     pub(crate) fn claim(network: u8) -> Option<Self> {
         let slot = Self::lock(network)?;
         slot.clear();
+        if is_in_use(network) {
+            return None;
+        }
         fs::create_dir(&slot.dir).expect("the slot's folder");
         // On a shared disk, one lab's dpkg would delay the fsync of another lab's etcd. The size is
         // only a limit, high enough for quorate's checks of free space.
@@ -128,6 +131,14 @@ impl Slot {
         copy(lab.dir(), &snapshot);
         snapshot
     }
+}
+
+/// Whether this computer has a route to the subnet, such as that of the user's own practice machines.
+fn is_in_use(network: u8) -> bool {
+    let script = include_str!("../../../src/runtime/practice/network/conflict.sh");
+    let subnet = format!("198.18.{network}.0");
+    let output = Command::new("sh").args(["-c", script, "sh", &subnet]).output().expect("sh");
+    !output.stdout.is_empty()
 }
 
 fn copy(from: &Path, to: &Path) {

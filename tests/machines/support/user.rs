@@ -16,11 +16,15 @@ use super::{
 use crate::shared::session::Session;
 
 /// Moves into the cgroup `$1` unless that is empty, and runs the remaining arguments as the user `$2`
-/// with the home `$3`.
+/// with the home `$3`. A user without machines falls back to those in the system's folder, so an empty
+/// one covers it.
 const LOG_IN: &str = r#"set -e
 [ -z "$1" ] || echo $$ >"$1/cgroup.procs"
 user=$2 home=$3; shift 3; cd "$home"
-exec setpriv --reuid "$user" --regid "$user" --init-groups env -i HOME="$home" USER="$user" \
+exec unshare --mount --propagation slave sh -ec '
+  [ ! -d "$0" ] || mount -n -t tmpfs -o ro,mode=755 tmpfs "$0"
+  exec "$@"' /var/lib/quorate \
+  setpriv --reuid "$user" --regid "$user" --init-groups env -i HOME="$home" USER="$user" \
   PATH="$home/bin:/usr/bin:/bin" LANG=C.UTF-8 TERM=xterm-256color "$@"
 "#;
 
