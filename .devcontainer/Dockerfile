@@ -2,8 +2,9 @@
 # The build context is the folder scripts.
 FROM debian:trixie-slim
 
-COPY packages /tmp/packages
-RUN bash /tmp/packages build openssl practice container && apt-get clean && rm -r /tmp/packages /var/lib/apt/lists
+COPY packages /tmp/scripts/
+COPY lib /tmp/scripts/lib
+RUN bash /tmp/scripts/packages build openssl practice container && apt-get clean && rm -r /tmp/scripts /var/lib/apt/lists
 
 # With the ID of the user outside, a report belongs to that user.
 ARG USER_ID=1000

@@ -49,8 +49,8 @@ pub(crate) fn start_with_progress(
     let bar = progress_bar(global);
     let mut last_decile = None;
     let up = start_machines(global, options, &mut |percent, activity| {
-        // Without a progress bar, print a line every 10%.
-        if bar.is_hidden() && last_decile != Some(percent / 10) {
+        // Without a progress bar, print a line every 10%, and all lines about installing the tools.
+        if bar.is_hidden() && (percent == 0 || last_decile != Some(percent / 10)) {
             // Keep building even if stderr is closed.
             let _ = print_note(global, &format!("{percent:3} %  {activity}"));
             last_decile = Some(percent / 10);
@@ -116,7 +116,8 @@ fn install_missing_tools(
 
     let names = missing.iter().map(|tool| tool.name).join(", ");
     on_progress(0, format!("installing {names} on this computer"));
-    practice::install(&missing).wrap_err("failed to install the packages")?;
+    practice::install(&missing, &mut |note| on_progress(0, note))
+        .wrap_err("failed to install the packages")?;
     // Some checks need the packages.
     refuse_if_blocked(&practice::check(options))?;
     Ok(())
