@@ -83,15 +83,21 @@ fn the_tests_turn_on_no_further_feature_of_a_dependency() {
 /// With any other setting, a later script would not reuse the build of `scripts/try`.
 #[test]
 fn the_scripts_build_with_the_same_settings() {
-    let settings = |script| -> BTreeSet<_> {
+    let settings = |script| -> Vec<_> {
         let is_setting = |word: &&str| word.starts_with("CARGO_") && word.contains('=');
         text(script).split_whitespace().filter(is_setting).map(str::to_owned).collect()
     };
+    let shared = settings("scripts/lib/build.sh");
+    assert!(shared.contains(&"CARGO_INCREMENTAL=0".to_owned()), "{shared:?}");
 
-    let of_try = settings("scripts/lib/build.sh");
-    assert!(of_try.contains("CARGO_INCREMENTAL=0"), "{of_try:?}");
-    for script in ["scripts/test", "scripts/test-anywhere"] {
-        assert_eq!(settings(script), of_try, "{script}");
+    let of_gate = "CARGO_PROFILE_DEV_DEBUG_ASSERTIONS=true";
+    for (script, own) in [
+        ("scripts/test", vec![of_gate]),
+        ("scripts/test-anywhere", vec![]),
+        (".ci/run", vec!["CARGO_TERM_COLOR=never", of_gate]),
+    ] {
+        assert!(text(script).contains("use_shared_build\n"), "{script}");
+        assert_eq!(settings(script), own, "{script}");
     }
 }
 

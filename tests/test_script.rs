@@ -51,6 +51,8 @@ impl Checkout {
             ("scripts/packages", "tests/shared/build_stand_in.sh"),
             ("scripts/etcd-releases", "tests/shared/build_stand_in.sh"),
             ("bin/cargo", "tests/shared/build_stand_in.sh"),
+            ("bin/pkg-config", "tests/shared/build_stand_in.sh"),
+            ("scripts/lib", "scripts/lib"),
             ("scripts/testing", "scripts/testing"),
             ("bin/unshare", "tests/shared/build_stand_in.sh"),
             ("bin/sudo", "tests/shared/build_stand_in.sh"),

@@ -1,20 +1,29 @@
 # shellcheck shell=sh
-# The build that scripts/try and scripts/install share. They source this in the top folder.
+# The build that scripts/try, scripts/install and scripts/test share. They source this in the top folder.
+# shellcheck source=scripts/lib/phase.sh
+. scripts/lib/phase.sh
 target=${CARGO_TARGET_DIR:-target}
 program=$target/debug/quorate
-# rustup has put it there, but only a new terminal knows.
-PATH=$PATH:${CARGO_HOME:+$CARGO_HOME/bin:}$HOME/.cargo/bin
 
-began=$(date +%s)
-say() {
-  seconds=$(($(date +%s) - began))
-  printf '\n[%d:%02d] %s\n' $((seconds / 60)) $((seconds % 60)) "$*"
+has() { command -v "$1" >/dev/null; }
+has_system_openssl() { [ -n "${OPENSSL_NO_VENDOR:-}" ] || pkg-config --atleast-version 1.1.1 openssl 2>/dev/null; }
+
+# Without OpenSSL's headers, the build compiles an OpenSSL of its own, which takes minutes.
+choose_openssl() { if has_system_openssl; then export OPENSSL_NO_VENDOR=1; fi; }
+
+# Nobody edits or debugs this build, so it needs no cache or line tables. Only the gate asks for debug assertions.
+use_shared_build() {
+  export CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_DEBUG=false
+  export CARGO_PROFILE_DEV_DEBUG_ASSERTIONS="${CARGO_PROFILE_DEV_DEBUG_ASSERTIONS:-false}"
+  choose_openssl
 }
 
-# Nobody edits or debugs this copy, so it needs no cache, line tables or debug assertions. scripts/test reuses it.
+# In a phase, cargo writes to a log, where it would draw no progress bar.
+cargo_with_progress() { CARGO_TERM_PROGRESS_WHEN=always CARGO_TERM_PROGRESS_WIDTH=80 cargo "$@"; }
+
 build() {
-  CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_DEBUG=false CARGO_PROFILE_DEV_DEBUG_ASSERTIONS=false \
-    cargo build --locked --bin quorate
+  use_shared_build
+  phase 'Building quorate' 'Built quorate' cargo_with_progress build --locked --bin quorate
 }
 
 # Each obstacle is a line: `label: problem; remedy`.
@@ -26,6 +35,38 @@ rust_obstacle() {
   elif [ "$installed" -lt "$needed" ]; then
     echo "Rust: version 1.$installed is older than 1.$needed; get the newest from https://rustup.rs"
   fi
+}
+
+# Prints the missing build tools, by their names in Fedora. OpenSSL's own build needs the Perl modules.
+missing_tools() {
+  has cc || echo gcc
+  if has_system_openssl; then return; fi
+  has make || echo make
+  has perl || echo perl-interpreter
+  for module in FindBin File::Compare File::Copy IPC::Cmd Time::Piece lib; do
+    perl -e "require $module" 2>/dev/null || echo "perl-$module" | sed 's/::/-/'
+  done
+}
+
+# For computers without apt, on which scripts/packages installs nothing.
+tools_obstacle() {
+  # macOS has stubs of the tools, which only offer to install them.
+  if [ "$(uname -s)" = Darwin ]; then
+    xcode-select -p >/dev/null 2>&1 || echo 'tools: the build needs a C compiler; run: xcode-select --install'
+    return
+  fi
+
+  packages=$(missing_tools | tr '\n' ' ')
+  if [ -z "$packages" ]; then
+    return
+  elif has dnf; then
+    remedy="run: sudo dnf install ${packages% }"
+  elif has pacman; then
+    remedy='run: sudo pacman -S --needed gcc make perl'
+  else
+    remedy="install your system's packages for: ${packages% }"
+  fi
+  echo "tools: the build needs a C compiler, make and Perl with its standard modules; $remedy"
 }
 
 space_obstacle() {
@@ -80,15 +121,23 @@ memory_obstacle() {
   echo "memory: the build needs $needed_mib MiB, and only $usable MiB are available, including swap; $remedy"
 }
 
-# For a computer that needs no practice machines. Without OpenSSL's headers, the build brings its own.
+# Lists what keeps this computer from building quorate, apart from packages that apt can install.
+build_obstacles() {
+  rust_obstacle
+  memory_obstacle
+  has apt-get || tools_obstacle
+}
+
+# For a computer that needs no practice machines.
 check_and_build() {
-  found=$(rust_obstacle; memory_obstacle)
+  found=$(build_obstacles)
   if [ -n "$found" ]; then
     echo "$found" >&2
     exit 3
   fi
-  if command -v apt-get >/dev/null; then scripts/packages build openssl; fi
-  if pkg-config --atleast-version 1.1.1 openssl 2>/dev/null; then export OPENSSL_NO_VENDOR=1; fi
-  say 'Building quorate, which takes a few minutes the first time'
+  if has apt-get; then scripts/packages build openssl; fi
   build
 }
+
+# Only a new terminal has rustup's folder on its PATH. Until then, the distribution's older cargo may come first.
+if [ -n "$(rust_obstacle)" ]; then PATH=${CARGO_HOME:+$CARGO_HOME/bin:}$HOME/.cargo/bin:$PATH; fi

@@ -7,6 +7,7 @@ program() { ln -sf "$(realpath "$0")" "$CALLS/$1-0123456789abcdef" && echo "$CAL
 case "${0##*/} $*" in
   'sudo '*) exec "${@:2}" ;;
   'unshare '*) exit "${MOUNT_STATUS:-0}" ;;
+  'cargo --version') echo cargo 1.999.0 ;;
   'cargo build'*--target-dir*)
     printf 'OPENSSL_NO_VENDOR=%s %s' "${OPENSSL_NO_VENDOR:-}" "$*" >"$CALLS/built"
     while [ "$1" != --target-dir ]; do shift; done
@@ -15,7 +16,7 @@ case "${0##*/} $*" in
     exit "${BUILD_STATUS:-0}"
     ;;
   'cargo test'*--no-run*)
-    for name in export machine_lists machines node_scripts pty screens simulation ssh; do
+    for name in export machine_lists machines node_scripts pty screens simulation ssh try_script; do
       printf '{"kind":["test"],"executable":"%s"}\n' "$(program $name)"
     done
     ;;

@@ -146,7 +146,8 @@ fn obstacles_are_found(computer: &mut Computer) {
         refusal.assert_exit(3).assert_prints(problem);
         let before_the_build = computer.sh(&format!("scripts/try {other}"));
         before_the_build.assert_exit(3).assert_prints(problem);
-        assert!(!before_the_build.stdout.contains("Building"), "{}", before_the_build.stdout);
+        let has_built = ["Building", "Built"].map(|word| before_the_build.stdout.contains(word));
+        assert_eq!(has_built, [false; 2], "{}", before_the_build.stdout);
         refusal
     };
     // The student has Podman, and scripts/try would use it.
