@@ -9,6 +9,7 @@
 #[path = "shared"]
 mod shared {
     pub(crate) mod commands;
+    pub(crate) mod isolation;
 }
 
 use std::{
@@ -24,11 +25,12 @@ use quorate::{
     logic::training::course::Course,
     runtime::{history::narration::Narration, practice},
 };
-use shared::commands::{Needs, blocks, documents, lines, references, root, text};
+use shared::{
+    commands::{Needs, blocks, documents, lines, references, root, text},
+    isolation,
+};
 use tempfile::TempDir;
 use walkdir::WalkDir;
-
-const QUORATE: &str = env!("CARGO_BIN_EXE_quorate");
 
 /// A folder in which a reader could be: a cluster file, certificates, an answer from the CA team, and
 /// a first run.
@@ -38,7 +40,7 @@ fn scratch(with_certificates: bool) -> TempDir {
     fs::create_dir_all(at("icc-etcd")).unwrap();
     fs::create_dir_all(at("bin")).unwrap();
     fs::create_dir_all(at("state/runs/practice")).unwrap();
-    std::os::unix::fs::symlink(QUORATE, at("bin/quorate")).unwrap();
+    std::os::unix::fs::symlink(isolation::program(), at("bin/quorate")).unwrap();
     fs::copy(root().join("assets/cluster.toml"), at("icc-etcd/cluster.toml")).unwrap();
     let log = root().join("tests/fixtures/0.3-dev/exercise.ndjson");
     fs::copy(log, at("state/runs/practice/1.ndjson")).unwrap();
@@ -52,10 +54,9 @@ fn scratch(with_certificates: bool) -> TempDir {
 
 fn run(dir: &TempDir, line: &str) -> String {
     let path = format!("{}/bin:{}", dir.path().display(), std::env::var("PATH").unwrap());
-    let mut command = Command::new("sh");
+    let mut command = isolation::command("sh", dir.path().join("state"));
     command.args(["-c", line]).current_dir(dir.path()).stdin(Stdio::null()).env("PATH", path);
-    command.env("HOME", dir.path()).env("QUORATE_STATE", dir.path().join("state"));
-    command.env("QUORATE_PRACTICE_DIR", dir.path().join("no-machines"));
+    command.env("HOME", dir.path());
     let output = command.output().unwrap();
     // Without a terminal, the wizard says what else there is.
     let wanted = if lines(line).iter().all(|line| line.words == ["quorate"]) { 2 } else { 0 };
@@ -284,6 +285,39 @@ fn defaults_and_exit_codes_are_those_of_the_program() {
     let told = help.split("Exit codes").nth(1).unwrap();
     let told: Vec<_> = told.split(|c: char| !c.is_alphanumeric()).collect();
     assert!(codes.iter().all(|code| told.contains(code)), "{told:?}");
+}
+
+/// The cells after the first in the row of `performance.md` that begins with `name`.
+fn measured(name: &str) -> Vec<String> {
+    let page = text("docs/performance.md");
+    let row = page.lines().find(|line| line.starts_with(&format!("| {name}"))).unwrap();
+    row.split('|').skip(2).map(|cell| cell.trim().to_owned()).collect()
+}
+
+#[test]
+fn the_readmes_speed_figures_are_those_of_the_performance_page() {
+    let readme = text("README.md").replace("**", "");
+    let speed = readme.split("\n## ").find(|section| section.starts_with("Speed")).unwrap();
+    let words: Vec<_> = speed.split([' ', ',', '\n']).collect();
+    let times = words.windows(2).filter(|pair| matches!(pair[1], "s" | "s."));
+    let times: Vec<_> = times.map(|pair| format!("{} s", pair[0])).collect();
+
+    let rows = ["`quorate up` |", "a hand-tuned shell script", "an Ansible playbook"];
+    assert_eq!(times, rows.map(|row| measured(row)[0].clone()));
+}
+
+#[test]
+fn the_readmes_commands_were_measured_within_its_time_and_memory() {
+    let readme = text("README.md");
+    let number = |text: &str| text.split(' ').next().unwrap().parse::<f64>().unwrap();
+    let minutes = number(readme.split_once("each take [less than ").unwrap().1);
+    let gibibytes = number(readme.split_once(", and need ").unwrap().1);
+
+    for command in ["`scripts/try`", "`scripts/test`"] {
+        let cells = measured(command);
+        assert!(cells[0].contains(" min ") && number(&cells[0]) < minutes, "{cells:?}");
+        assert!(cells[2].ends_with(" GiB") && number(&cells[2]) <= gibibytes, "{cells:?}");
+    }
 }
 
 /// A path in backticks that begins at a folder of the repository.
