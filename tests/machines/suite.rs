@@ -451,6 +451,7 @@ fn practice() -> Vec<Test> {
 fn node_variants() -> Vec<Test> {
     use super::setup::variants::{TABLE, a_clusters_whole_life};
     let mut tests = tests! { setup:
+        variants::the_user_ubuntu_sets_up_and_operates_a_release => variants(),
         variants::one_of_each_makes_a_cluster => variants(),
         variants::what_cannot_work_is_refused_with_a_command_that_fixes_it => installed(3),
         selinux::a_member_lives_without_a_denial_and_a_wrong_label_is_diagnosed => with_selinux().long(),

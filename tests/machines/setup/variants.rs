@@ -12,7 +12,7 @@ use crate::support::{
     releases::{PREVIOUS, VERSION, releases},
     run::RunOutput,
     scenario::{N1, N2, N3, Scenario},
-    variant::{HARDENED, IMMUTABLE, UBUNTU, cluster_file},
+    variant::{HARDENED, IMMUTABLE, UBUNTU, cluster_file, ubuntu_cloud_file},
 };
 
 /// Each variant's name and script, and the release that it begins with. `None` is the package.
@@ -66,6 +66,30 @@ pub(crate) fn a_clusters_whole_life(lab: &Lab, variant: &str, version: Option<&'
         /var/lib/quorate-node/backup.sh /etc/systemd/system/quorate* 2>/dev/null || :\n";
     assert_eq!(cluster.on(&cluster.nodes, left), [""; 3]);
     assert_eq!(lab.run_on_all(DATABASE_PID), database);
+}
+
+pub(crate) fn the_user_ubuntu_sets_up_and_operates_a_release(lab: &Lab) {
+    let mut cluster = ubuntu_cloud_file(lab);
+    cluster.version = Some(PREVIOUS);
+    cluster.run(&["up"]).assert_exit(0);
+    cluster.run(&["check"]).assert_healthy();
+
+    let (client, pids) = (cluster.client(), cluster.pids());
+    cluster.run(&["restart"]).assert_exit(0);
+    assert!(cluster.pids().iter().zip(&pids).all(|(new, old)| new != old), "{pids:?}");
+    cluster.assert_healthy(client);
+
+    let backup = Backup::take(&cluster, &[]);
+    cluster.run(&backup.restore_command()).assert_exit(0);
+    backup.assert_restored(&cluster);
+
+    let client = cluster.client();
+    cluster.version = Some(VERSION);
+    cluster.run(&["up"]).assert_exit(0);
+    cluster.assert_version(VERSION);
+    cluster.assert_healthy(client);
+    cluster.run(&["check"]).assert_healthy();
+    assert_eq!(cluster.on(&cluster.nodes, "pgrep -x dd || :\n"), [""; 3], "a relay is left");
 }
 
 pub(crate) fn one_of_each_makes_a_cluster(lab: &Lab) {

@@ -141,9 +141,7 @@ pub(crate) fn link(release: Release, content: Content, lab_dir: &Path) {
                 "",
             ),
         ),
-        Content::Variants => {
-            derive("variants", &install("rust-coreutils,sudo-rs,needrestart,tzdata", ""))
-        }
+        Content::Variants => derive("variants", &install("sudo-rs,needrestart,tzdata", "")),
         Content::RockyStandIn => {
             derive("rocky", &install("firewalld,nftables,netbase,gawk,curl", BECOME_ROCKY))
         }
@@ -167,6 +165,13 @@ pub(crate) fn etcd_for_arm64() -> File {
     let archive = Path::new(CACHE).join("etcd-arm64.tar");
     create_once(&archive, FETCH_ETCD_FOR_ARM64, &[]);
     File::open(archive).expect("the archive")
+}
+
+/// Opens the one program of this version of uutils, which is compiled first if necessary.
+pub(crate) fn uutils(version: &str) -> File {
+    let program = Path::new(CACHE).join(format!("uutils-{version}"));
+    create_once(&program, include_str!("variant/build_uutils.sh"), &[version, env!("CARGO")]);
+    File::open(program).expect("the program")
 }
 
 /// Keeps other tests away from an entry of the cache, until the result is dropped.
