@@ -201,10 +201,12 @@ impl<'a> PlanText<'a> {
             return self;
         }
 
-        let tasks = plan
-            .changes
-            .iter()
-            .map(|change| change_tasks(cluster, node_files, surveys, assessment, change));
+        let mut forecast = surveys.clone();
+        let tasks = plan.changes.iter().map(|change| {
+            let tasks = change_tasks(cluster, node_files, &forecast, assessment, change);
+            forecast_release(cluster, change, &mut forecast);
+            tasks
+        });
         let described = reconcile::describe(cluster, surveys, &plan);
         let differences = described.iter().flat_map(|change| &change.differences);
         let changes = Changes {
@@ -301,6 +303,19 @@ impl<'a> PlanText<'a> {
             tasks.iter().map(|(m, task)| (&m.name, task.plan())).collect()
         };
         self.steps.iter().map(|(step, tasks)| (*step, task_plans(tasks))).collect()
+    }
+
+    /// Each node's tasks: those of the changes, or else those of a setup.
+    pub fn tasks_by_node(&self) -> BTreeMap<MemberName, Vec<Task>> {
+        let tasks: Vec<_> = match &self.changes {
+            Some(changes) => changes.tasks.iter().flatten().collect(),
+            None => self.steps.iter().flat_map(|(_, tasks)| tasks).collect(),
+        };
+        let mut by_node = BTreeMap::<_, Vec<_>>::new();
+        for (member, task) in tasks {
+            by_node.entry(member.name.clone()).or_default().push(task.clone());
+        }
+        by_node
     }
 
     /// A short fingerprint of the plan's scripts, changes and machines, such as `7f3a-19c2`.
@@ -618,6 +633,20 @@ fn change_tasks<'a>(
         }
     }
     all
+}
+
+/// Once a node has switched to a release, its next change removes the package instead of keeping it.
+fn forecast_release(
+    cluster: &Cluster,
+    change: &Change,
+    surveys: &mut BTreeMap<MemberName, SurveyedNode>,
+) {
+    let Some(version) = change.version.filter(|_| change.kind.switches()) else { return };
+    for member in change.nodes.iter().filter_map(|index| cluster.members.get(*index)) {
+        if let Some(node) = surveys.get_mut(&member.name) {
+            node.facts.upstream = Some(version);
+        }
+    }
 }
 
 fn paths_moved_aside(node: &NodeContext<'_>) -> Vec<String> {

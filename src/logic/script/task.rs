@@ -39,6 +39,8 @@ pub struct Task {
     /// The survey has seen everything that the probe checks, and it passes. Right after that
     /// survey, the probe is skipped.
     pub passed_in_survey: bool,
+    /// The change needs apt's lock, and the survey has not shown that it is unnecessary.
+    pub locks_apt: bool,
     /// A former member, on whose machine the scripts run instead. If that machine is unreachable or
     /// a script fails there, the run warns and continues.
     pub former_member: Option<Box<Member>>,
@@ -60,6 +62,7 @@ impl Task {
             resurvey: false,
             after: None,
             passed_in_survey: false,
+            locks_apt: false,
             former_member: None,
         }
     }
@@ -103,6 +106,13 @@ impl Task {
     #[must_use]
     pub fn passed_in_survey(mut self, passed: bool) -> Self {
         self.passed_in_survey = passed;
+        self
+    }
+
+    /// Records whether the change is going to run apt or dpkg, and so has to wait for their lock.
+    #[must_use]
+    pub fn locks_apt(mut self, locks: bool) -> Self {
+        self.locks_apt = locks;
         self
     }
 

@@ -24,7 +24,7 @@ use crate::{
         script::layout::{
             self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY,
         },
-        script::quote,
+        script::{Task, quote},
         steps::preflight::layout::MIN_FREE_KIB,
         survey::{
             Facts,
@@ -42,8 +42,8 @@ use crate::{
 /// Less free space gets a warning, because etcd's default quota is 2 GB.
 const RECOMMENDED_FREE_KIB: u64 = 2 << 20;
 
-/// Runs all preflight checks for one node.
-pub fn check_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
+/// Runs all preflight checks for one node. `tasks` are those that the run has planned for it.
+pub fn check_node(node: &NodeContext<'_>, tasks: &[Task]) -> Vec<Diagnosis> {
     let checks = [
         check_systemd(node),
         check_tools(node),
@@ -54,7 +54,7 @@ pub fn check_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
         check_client_address(node),
         check_metrics_port(node),
         check_disk(node),
-        check_apt_lock(node),
+        check_apt_lock(node, tasks),
         check_apt_candidate(node),
         check_client_ca(node),
         check_peer_ports(node),
@@ -211,9 +211,11 @@ fn describe_space(free_kib: u64) -> String {
     }
 }
 
-fn check_apt_lock(node: &NodeContext<'_>) -> Option<Diagnosis> {
+/// Automatic updates take the lock every day, which matters only to a task that has to wait for it.
+fn check_apt_lock(node: &NodeContext<'_>, tasks: &[Task]) -> Option<Diagnosis> {
     let (pid, name) = node.facts.apt_lock.as_ref()?;
-    Some(node_finding(node, Key::APT_LOCKED, values!(program = name, pid = pid)))
+    let waits = tasks.iter().any(|task| task.locks_apt);
+    waits.then(|| node_finding(node, Key::APT_LOCKED, values!(program = name, pid = pid)))
 }
 
 fn check_ports(node: &NodeContext<'_>) -> impl Iterator<Item = Diagnosis> {

@@ -77,6 +77,8 @@ pub struct Facts {
     pub has_boot_link: bool,
     /// Whether apt has package lists.
     pub has_apt_lists: bool,
+    /// Whether the node has apt, but not the CA bundle of its package `ca-certificates`.
+    pub lacks_ca_bundle: bool,
     /// Whether dpkg was interrupted.
     pub dpkg_broken: bool,
     /// The PID and name of the process that holds apt's lock.
@@ -87,6 +89,8 @@ pub struct Facts {
     pub package: Option<EtcdVersion>,
     /// Whether the distribution's `etcd-server` is installed, with or without the client.
     pub has_server_package: bool,
+    /// Whether dpkg has anything of etcd's server package, if only its settings after a removal.
+    pub has_package_to_purge: bool,
     /// The upstream release that quorate installed.
     pub upstream: Option<EtcdVersion>,
     /// etcd's programs that someone else has put on the `PATH`.
@@ -326,7 +330,11 @@ impl Facts {
             let (key, rest) = line.split_once(' ').unwrap_or((line, ""));
             let fields: Vec<_> = rest.split(' ').collect();
             match (key, fields.as_slice()) {
-                ("package", [name, "installed", version]) => packages.push((*name, *version)),
+                // A package that is not installed has no version.
+                ("package", [name, status, version]) if version.parse::<EtcdVersion>().is_ok() => {
+                    facts.has_package_to_purge |= *name != "etcd-client";
+                    packages.extend((*status == "installed").then_some((*name, *version)));
+                }
                 ("interface", fields) => facts.interfaces.extend(Interface::parse(fields)),
                 ("source", [to, from]) => {
                     facts.sources.extend(to.parse::<IpAddr>().ok().zip(from.parse().ok()));
@@ -382,6 +390,7 @@ impl Facts {
             ("route", _) => self.routes.extend(Route::parse(rest)),
             ("bootlink", _) => self.has_boot_link = true,
             ("lists", _) => self.has_apt_lists = true,
+            ("nobundle", _) => self.lacks_ca_bundle = true,
             ("dpkg", _) => self.dpkg_broken = true,
             ("lock", [pid, name @ ..]) => {
                 self.apt_lock = pid.parse().ok().map(|pid| (pid, name.join(" ")));

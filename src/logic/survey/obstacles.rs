@@ -82,7 +82,11 @@ impl Obstacles {
             ("oldunit", ["ours"]) => self.unit = Some(LocalUnit::Managed),
             ("oldunit", ["fits"]) => self.unit = Some(LocalUnit::Compatible),
             ("oldunit", _) => self.unit = Some(LocalUnit::Foreign),
-            ("starter", _) => self.starters.extend(Starter::parse(fields)),
+            ("starter", _) => {
+                // A unit is reported for its file, and for each drop-in.
+                let new = Starter::parse(fields).filter(|found| !self.starters.contains(found));
+                self.starters.extend(new);
+            }
             ("other-unit", [unit]) => self.other_units.push((*unit).to_owned()),
             ("stray-data", path) => self.stray_data.push(path.join(" ")),
             ("notexecutable", [mode]) => self.not_executable = Some((*mode).to_owned()),

@@ -21,7 +21,7 @@ impl Starter {
     /// Parses the fields of a `starter` line.
     pub(super) fn parse(fields: &[&str]) -> Option<Self> {
         Some(match *fields {
-            ["unit", _, _, path] => Self::Unit(path.rsplit('/').next()?.to_owned()),
+            ["unit", unit] => Self::Unit(unit.to_owned()),
             ["supervisor", line, _, path] => {
                 Self::Supervisor { path: path.to_owned(), line: line.parse().ok()? }
             }
@@ -69,7 +69,6 @@ mod tests {
             ("cron", "\n@reboot sh DIR/start.sh;", "line 2 2"),
             ("cron", "#!/bin/sh\netcd \\\n  --name a &\nexit 0", "line 2 3"),
             ("supervisor.conf", "[program:etcd]\ncommand=DIR/start.sh", "supervisor 2 2"),
-            ("store.service", "[Service]\nExecStart=/opt/etcd $FLAGS", "unit 2 2"),
         ] {
             assert_eq!(
                 starters(file, content),
@@ -92,7 +91,41 @@ mod tests {
         ] {
             assert_eq!(starters("cron", line), "", "{line}");
         }
-        assert_eq!(starters("etcd.service", "ExecStart=/usr/bin/etcd"), "");
+    }
+
+    /// The report on an enabled, stopped unit for which systemd shows this command.
+    fn units(file: &str, content: &str, command: &str) -> String {
+        let dir = tempfile::tempdir().unwrap();
+        fs::write(dir.path().join(file), content).unwrap();
+        let systemctl = r#"systemctl() { case $1 in
+            show) echo "ExecStart={ path=${COMMAND%% *} ; argv[]=$COMMAND ; ignore_errors=no } MainPID=0" ;;
+            is-enabled) echo enabled ;;
+        esac; }"#;
+
+        let script = format!("{systemctl}\n{FUNCTIONS}find_units missing ./{file}");
+        let mut shell = node_shell();
+        let output = shell.args(["-c", &script]).env("COMMAND", command).current_dir(&dir).output();
+        String::from_utf8(output.unwrap().stdout).unwrap()
+    }
+
+    #[test]
+    fn systemd_decides_whether_a_unit_starts_etcd() {
+        for content in [
+            "[Service]\nExecStart=/opt/etcd $FLAGS",
+            "[Service]\n\tExecStart = /opt/etcd $FLAGS",
+            "[Service]\nExecStart=\\\n# A comment.\n  /opt/etcd $FLAGS",
+            "[Service]\nExecStart=/usr/bin/env \\\n  GOGC=50 /opt/etcd $FLAGS",
+        ] {
+            let report = units("store.service", content, "/opt/etcd $FLAGS");
+            assert_eq!(
+                report, "starter unit store.service\nother-unit store.service\n",
+                "{content}"
+            );
+            assert_eq!(units("store.service", content, "/no/other"), "", "{content}");
+        }
+
+        let report = units("etcd.service", "ExecStart=/usr/bin/etcd", "/usr/bin/etcd");
+        assert_eq!(report, "other-unit etcd.service\n");
     }
 
     #[test]

@@ -1,5 +1,7 @@
 # The program's name, which may have its version.
 etcd_program='etcd(-?v?[0-9][0-9.]*)?'
+# In a unit file: ExecStart=, and any line that may continue it, because it is no comment, section or directive.
+exec_start='^\s*(ExecStart\s*=|[^[#;A-Z[:space:]]|[A-Z0-9_]+=)'
 
 # runs_etcd [FILE]: whether a line has etcd as its command, or with etcd's own flags.
 runs_etcd() {
@@ -27,7 +29,7 @@ starts_etcd() {
 find_starters() (
   for file; do
     shift
-    case $file in */etcd.service) continue ;; */rc.local) [ -x "$file" ] || continue ;; esac
+    case $file in */rc.local) [ -x "$file" ] || continue ;; esac
     [ ! -f "$file" ] || set -- "$@" "$file"
   done
   set -f
@@ -36,7 +38,6 @@ find_starters() (
     FNR == 1 || !continues { first = FNR; command = "" }
     { continues = sub(/\\$/, ""); command = command $0 }
     continues { next }
-    FILENAME ~ /\.service$/ { if (command ~ /^ExecStart=.*(etcd|\.sh)/) print "unit", first, FNR, FILENAME, command; next }
     FILENAME ~ /supervisor/ { if (command ~ /^command *=/) print "supervisor", first, FNR, FILENAME, command; next }
     command ~ /etcd|\// { print "line", first, FNR, FILENAME, command }' "$@" </dev/null |
     while read -r kind first last file command; do
@@ -81,10 +82,9 @@ is_usual_unit() {
     grep -qxE 'ExecStart=(/usr/bin/etcd [$]DAEMON_ARGS|/opt/etcd/current/etcd[^-]*)' "$1"
 }
 
-# candidate_units FILE…: prints the unit files whose command has etcd in it, or names a script that has.
+# candidate_units FILE…: prints the unit files and drop-ins whose command may have etcd in it, or name a script that has.
 candidate_units() {
-  commands=$(grep -Hs '^ExecStart=' "$@" </dev/null)
-  programs=
+  commands=$(grep -HsE "$exec_start" "$@" </dev/null) programs=
   # A command may also name a huge log, or /proc/kmsg, which never ends.
   for path in $(printf '%s\n' "$commands" | grep -o '/[A-Za-z0-9_./-]*' | sort -u); do
     if [ -x "$path" ] || [ "${path%.sh}" != "$path" ]; then programs="$programs $path"; fi
@@ -94,29 +94,29 @@ candidate_units() {
   printf '%s\n' "$commands" | grep -F -e etcd -e "${scripts:-etcd}" | cut -d : -f 1 | uniq
 }
 
-# find_other_units FOLDER…: prints the stopped services that would run etcd, enabled or not, apart from the usual one.
-find_other_units() {
-  last=
-  for folder; do
-    shift
-    # /lib is often a link to /usr/lib.
-    # shellcheck disable=SC3013 # dash has it
-    [ ! -d "$folder" ] || [ "$folder" -ef "$last" ] || set -- "$@" "$folder"/*.service
-    last=$folder
-  done
+# find_units FILE…: prints the services that start etcd at boot, and the stopped ones that would run it, apart from the usual one.
+find_units() {
   candidate_units "$@" | while read -r file; do
-    unit=${file##*/}
-    [ "$unit" != etcd.service ] || ! is_usual_unit "$file" || continue
-    grep -qE "^ExecStart=.*/$etcd_program([^[:alnum:]_/.-]|\$)" "$file" ||
-      (set -f && starts_etcd "$(grep '^ExecStart=' "$file")") || continue
-    # A link with another name is an alias.
-    [ ! -L "$file" ] || readlink -f "$file" | grep -qF "/$unit" || continue
-    # It may run an unrelated etcd on other ports, whose data must stay where it is.
-    case $unit in
-      *@.service) ! systemctl is-active -q "${unit%.service}*" || continue ;;
-      *) [ "$(systemctl show -p MainPID --value "$unit")" = 0 ] || continue ;;
+    unit=${file%.d/*.conf} && unit=${unit##*/}
+    case $file in */etcd.service) ! is_usual_unit "$file" || continue ;; esac
+    # A link to another unit is an alias.
+    case $(readlink -f "$file") in */"${unit%@*}"*) ;; */systemd/system/*) continue ;; esac
+    case $unit in *@.service) instance=${unit%@*}@any.service ;; *) instance=$unit ;; esac
+    shown=$(systemctl show -p LoadState,NeedDaemonReload,MainPID,ExecStart -- "$instance")
+    command=$(printf '%s\n' "$shown" | sed -n 's/^ExecStart={ path=\(.*\) argv\[]=\(.*\) ; ignore_errors.*/\1 \2/p')
+    # A drop-in may outlive its unit. systemd has no command for a masked unit, and the old one for a new or edited file.
+    case $file,$shown in
+      *.conf,*State=not-found*) continue ;;
+      *State=masked* | *State=not-found* | *Reload=yes*) command="$command;$(grep -E "$exec_start" "$file")" ;;
     esac
-    echo "other-unit $unit"
+    if (set -f && starts_etcd "$command"); then
+      [ "$unit" = etcd.service ] || [ "$(systemctl is-enabled -- "$instance" 2>/dev/null)" != enabled ] || echo "starter unit $unit"
+    else
+      printf '%s\n' "$command" | grep -qE "/$etcd_program([^[:alnum:]_/.-]|\$)" || continue
+    fi
+    # It may run an unrelated etcd on other ports, whose data must stay where it is.
+    case $unit in *@.service) ! systemctl is-active -q -- "${unit%.service}*" || continue ;; esac
+    case $shown in *MainPID=0*) echo "other-unit $unit" ;; esac
   done
 }
 

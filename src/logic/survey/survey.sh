@@ -112,6 +112,7 @@ survey_packages() {
   fi
   set -- /var/lib/apt/lists/*_Packages*
   [ -e "$1" ] && echo "lists there"
+  [ -s /etc/ssl/certs/ca-certificates.crt ] || echo nobundle
   is_installed() { [ "${packages#*"package $1 installed "}" != "$packages" ]; }
   if ! { is_installed etcd-server && is_installed etcd-client; } && ! [ -x /opt/etcd/current/etcd ]; then
     apt-cache policy etcd etcd-server etcd-client 2>/dev/null |
@@ -184,9 +185,12 @@ if profile_is_managed; then
   echo "ours /etc/profile.d/etcdctl.sh"
 else
   find_starters "$(readlink -m /etc/rc.local)" /etc/crontab /etc/cron.d/* /var/spool/cron/* /var/spool/cron/*tabs/* \
-    /etc/supervisor/*.conf /etc/supervisor/conf.d/*.conf /etc/supervisord.conf /etc/supervisord.d/*.ini \
-    /etc/systemd/system/multi-user.target.wants/*.service /etc/systemd/system/default.target.wants/*.service
-  find_other_units /etc/systemd/system /usr/local/lib/systemd/system /lib/systemd/system /usr/lib/systemd/system
+    /etc/supervisor/*.conf /etc/supervisor/conf.d/*.conf /etc/supervisord.conf /etc/supervisord.d/*.ini
+  set -- /etc/systemd/system/*.wants/*@*.service
+  for top in /etc /run /usr/local/lib /lib /usr/lib; do
+    [ $top = /lib ] && [ /lib -ef /usr/lib ] || set -- "$@" $top/systemd/system/*.service $top/systemd/system/*.service.d/*.conf
+  done
+  find_units "$@"
   find_stray_data "$data"
 fi
 [ -e /etc/default/etcd ] && grep -e "^$key_list" -e "^$kept_list" /etc/default/etcd
@@ -200,7 +204,8 @@ unit=/etc/systemd/system/etcd.service
 if [ -e $unit ] && ! [ $unit -ef /dev/null ]; then
   read -r first <$unit
   case $first in "$unit_header"*) echo "oldunit ours" ;; *)
-  grep -qs '^EnvironmentFile=.*/etc/default/' $unit && grep -qs '^ExecStart=/usr/bin/etcd ' $unit &&
+  # This is about the file alone, which may be moved aside. systemd would show it with its drop-ins, which stay.
+  grep -qs '^\s*EnvironmentFile\s*=.*/etc/default/' $unit && grep -qs '^\s*ExecStart\s*=\s*/usr/bin/etcd ' $unit &&
     echo "oldunit fits" || echo "oldunit other" ;;
   esac
 fi

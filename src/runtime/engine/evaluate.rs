@@ -228,7 +228,7 @@ fn preflight_findings(
 
     // What keeps the file from being applied does not matter to a defragmentation.
     if assessment.request.scope != Scope::Database {
-        found.extend(check_nodes(config, surveys, bundles));
+        found.extend(check_nodes(config, overview, bundles));
     }
     found.retain(|finding| !is_students_file(config, finding));
     remove_symptoms(&mut found, plan);
@@ -278,14 +278,23 @@ fn reset_findings(
 /// Checks whether the cluster file can be applied to the nodes.
 fn check_nodes(
     config: &RunConfig,
-    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    overview: &Overview,
     bundles: &[certificates::MemberBundle<'_>],
 ) -> Vec<Diagnosis> {
-    let cluster = &config.cluster;
+    let (cluster, surveys) = (&config.cluster, &overview.surveys);
     let files = config.vault.node_files();
     let nodes = || NodeContext::all(cluster, files, surveys);
 
-    let mut found: Vec<_> = nodes().flat_map(|node| preflight::check_node(&node)).collect();
+    let planned = if config.is_mutating() {
+        with_plan_text(config, overview, |plan| plan.tasks_by_node())
+    } else {
+        BTreeMap::new()
+    };
+    let tasks =
+        |node: &NodeContext<'_>| planned.get(&node.member.name).map_or(&[][..], Vec::as_slice);
+
+    let mut found: Vec<_> =
+        nodes().flat_map(|node| preflight::check_node(&node, tasks(&node))).collect();
     found.extend(reconcile::preflight(nodes()));
     found.extend(certificates::check(config, bundles, surveys));
     found.extend(missing_keys::finding(config, surveys));

@@ -53,7 +53,7 @@ fn preflight(world: &mut World) -> Vec<Finding> {
     let member = &cluster.members[0];
     let files = NodeFiles::placeholder("/lab/key.pem".into(), Arc::default());
     let node = NodeContext::new(cluster, member, &files, &world.surveys[&member.name]);
-    let found = [check_node(&node), check_across_nodes(cluster, &world.surveys)].concat();
+    let found = [check_node(&node, &[]), check_across_nodes(cluster, &world.surveys)].concat();
     let found =
         found.iter().filter(|f| f.id().starts_with("firewall") || f.id().contains("metrics"));
     found.map(Diagnosis::finding).collect()

@@ -75,6 +75,7 @@ pub(super) fn repair_dpkg() -> Task {
         change.build().with_timeout(INSTALL_TIMEOUT),
     )
     .with_command("dpkg --configure -a")
+    .locks_apt(true)
     .with_resurvey()
 }
 
@@ -92,6 +93,7 @@ pub(crate) fn update_lists() -> Task {
         change.build().with_timeout(INSTALL_TIMEOUT),
     )
     .with_command("apt-get update")
+    .locks_apt(true)
     .with_resurvey()
 }
 
@@ -132,6 +134,7 @@ pub(super) fn install_packages(facts: &Facts) -> Task {
     .with_caption(format!("apt-get install {}", package_names(facts).join(" ")))
     .with_undo(remove_script())
     .passed_in_survey(is_installed(facts))
+    .locks_apt(!is_installed(facts))
     .with_resurvey()
 }
 

@@ -36,5 +36,5 @@ pub fn task(node: &NodeContext<'_>) -> Option<Task> {
         // Allows for waiting on apt's lock.
         change.build().with_timeout(Duration::from_mins(6)),
     );
-    Some(task.with_command("apt-get clean").with_resurvey())
+    Some(task.with_command("apt-get clean").locks_apt(true).with_resurvey())
 }

@@ -178,7 +178,8 @@ pub(crate) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task
     let mut tasks = Vec::new();
     let is_https = url.as_ref().is_some_and(|url| url.public.starts_with("https:"));
     if is_https && node.facts.obstacles.can_install_packages() {
-        tasks.push(install_ca_bundle(version));
+        let is_needed = node.facts.lacks_ca_bundle && node.facts.upstream != Some(version);
+        tasks.push(install_ca_bundle(version).locks_apt(is_needed));
     }
     tasks.push(unpack(node, version, url.as_ref()));
     tasks
@@ -207,6 +208,7 @@ fn purge_package(node: &NodeContext<'_>) -> Task {
         change.build().with_timeout(INSTALL_TIMEOUT),
     )
     .with_caption(format!("apt-get remove {}", apt::PACKAGES))
+    .locks_apt(node.facts.has_package_to_purge)
     .with_resurvey()
 }
 

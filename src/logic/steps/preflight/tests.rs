@@ -2,10 +2,10 @@ use std::{path::PathBuf, sync::Arc};
 
 use super::*;
 use crate::{
-    cluster::{ClusterId, MemberId, Release, file::tests::lab},
+    cluster::{ClusterId, Etcd, MemberId, Release, file::tests::lab},
     event::Severity,
     logic::{
-        steps::{ExistingCluster, NodeFiles, NodeInputs},
+        steps::{ExistingCluster, NodeFiles, NodeInputs, install},
         survey::{
             Answer, Facts,
             facts::OtherDataDir,
@@ -28,8 +28,8 @@ fn findings_with(inputs: &NodeInputs, change: impl FnOnce(&mut Facts)) -> Vec<(S
     f.disk = Some((RECOMMENDED_FREE_KIB, "ext4".to_owned()));
     change(&mut f);
     let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
-    let findings =
-        check_node(&NodeContext { cluster: &cluster, member: m, files: &files, facts: &f, inputs });
+    let node = NodeContext { cluster: &cluster, member: m, files: &files, facts: &f, inputs };
+    let findings = check_node(&node, &install::tasks(&node));
     assert!(findings.iter().all(|finding| finding.finding().says.starts_with("icc-etcd-1 ")));
     findings.into_iter().map(|finding| (finding.id().to_owned(), finding.severity)).collect()
 }
@@ -110,6 +110,33 @@ fn each_fault_produces_exactly_its_finding() {
 
     for (id, severity, change) in faults {
         assert_eq!(findings_after(change), [((*id).to_owned(), *severity)], "{id}");
+    }
+}
+
+#[test]
+fn apts_lock_matters_only_to_a_task_that_needs_it() {
+    const PACKAGES: &str =
+        "package etcd-server installed 3.4.23\npackage etcd-client installed 3.4.23";
+    for (release, survey, warns) in [
+        (None, "", true),
+        (None, PACKAGES, false),
+        (None, &format!("{PACKAGES}\ndpkg broken"), true),
+        (None, &format!("{PACKAGES}\ndisk 0 ext4\ncached 9000000"), true),
+        (Some("3.6.18"), "", false),
+        (Some("3.6.18"), "package etcd-server not-installed ", false),
+        (Some("3.6.18"), "package etcd-client installed 3.4.23", false),
+        (Some("3.6.18"), PACKAGES, true),
+        (Some("3.6.18"), "package etcd-server config-files 3.4.23", true),
+        (Some("3.6.18"), "nobundle", true),
+        (Some("3.6.18"), "nobundle\nupstream 3.6.18", false),
+    ] {
+        let version = release.map(|version| version.parse().unwrap());
+        let etcd = Arc::new(Etcd { version, ..Etcd::default() });
+        let output = format!("survey 1\nlock 812 unattended-upgr\n{survey}\nsurvey ends\n");
+        let found = findings_with(&NodeInputs { etcd, ..NodeInputs::default() }, |facts| {
+            *facts = Facts::parse(&output, 0).unwrap();
+        });
+        assert_eq!(found.iter().any(|(id, _)| id == "apt-locked"), warns, "{release:?} {survey}");
     }
 }
 

@@ -27,7 +27,7 @@ done
 for file in /etc/systemd/system/etcd.service.d/*.conf /etc/default/etcd; do
   [ -f "$file" ] || continue
   # shellcheck disable=SC2162 # a backslash continues a line, as it does for systemd
-  while IFS=' =' read key value || [ -n "$key" ]; do
+  while IFS="$IFS=" read key value || [ -n "$key" ]; do
     flags=
     for word in $value; do
       word=${word#[\"\']}

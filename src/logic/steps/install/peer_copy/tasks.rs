@@ -93,6 +93,7 @@ fn install_offline(from: &MemberName, debs: &[Deb]) -> Task {
         change.build().with_timeout(TRANSFER_TIMEOUT),
     )
     .with_undo(apt::remove_script())
+    .locks_apt(true)
     .with_resurvey()
 }
 
