@@ -105,14 +105,11 @@ fn the_scripts_build_with_the_same_settings() {
 #[test]
 fn tests_start_the_program_only_in_isolation() {
     let exempt = ["tests/architecture.rs", "tests/shared/isolation.rs"];
-    let pending = ["tests/docs.rs", "tests/ssh/"];
     let mut files = ["tests", "benches"].map(|name| product_files(&root().join(name))).concat();
     assert!(files.len() > 200, "only {} files were found", files.len());
     files.retain(|(path, code)| {
         let bypasses = ["CARGO_BIN_EXE_quorate", "cargo_bin", "Command::new(program())"];
-        bypasses.iter().any(|bypass| code.contains(bypass))
-            && !exempt.contains(&path.as_str())
-            && !pending.iter().any(|name| path.starts_with(name))
+        bypasses.iter().any(|bypass| code.contains(bypass)) && !exempt.contains(&path.as_str())
     });
 
     let paths: Vec<_> = files.iter().map(|(path, _)| path).collect();

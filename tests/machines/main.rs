@@ -262,25 +262,28 @@ use std::{
 
 use libtest_mimic::{Arguments, Completion, Trial};
 use signal_hook::{consts::TERM_SIGNALS, flag};
-use support::{admission::Admission, pool::Pool};
+use support::{
+    admission::Admission,
+    pool::{Pool, Test},
+};
 
 fn main() -> ExitCode {
     let mut args =
         Arguments::from_iter(env::args().filter(|arg| !speed::FLAGS.contains(&arg.as_str())));
     args.include_ignored |= speed::is_benchmark_run();
-    let admission = Arc::new(Admission::new(args.test_threads));
-    args.test_threads = Some(admission.max_labs);
     let (pool, interrupted) = (Arc::new(Pool::new()), interrupt_flag());
     let mut tests = parts::select(suite::tests());
     tests.retain(|test| speed::selects(test.fixture.role));
     // Between the others, each test that runs alone would wait for all labs to finish.
     tests.sort_by_key(|test| test.fixture.alone);
     queue::select(&mut tests);
+    let admission = Arc::new(Admission::new(args.test_threads, largest_lab(&tests, &args)));
+    args.test_threads = Some(admission.max_labs);
     let started_at = Instant::now();
     let trials = tests.into_iter().map(|test| {
         let (pool, interrupted) = (Arc::clone(&pool), Arc::clone(&interrupted));
         let admission = Arc::clone(&admission);
-        let kind = if test.fixture.in_gate { "gate" } else { "" };
+        let kind = kind_of(&test);
         let trial = Trial::ignorable_test(test.name.clone(), move || {
             if quorate::runtime::practice::needs_root() {
                 return Err("practice machines need root".into());
@@ -317,6 +320,19 @@ fn main() -> ExitCode {
         return ExitCode::FAILURE;
     }
     conclusion.exit_code()
+}
+
+fn kind_of(test: &Test) -> &'static str {
+    if test.fixture.in_gate { "gate" } else { "" }
+}
+
+/// The most machines that one of the selected tests has.
+fn largest_lab(tests: &[Test], args: &Arguments) -> usize {
+    let selected = tests.iter().filter(|test| {
+        let trial = Trial::test(&test.name, || Ok(()));
+        !args.is_filtered_out(&trial.with_kind(kind_of(test)).with_ignored_flag(true))
+    });
+    selected.map(|test| test.fixture.machines).max().unwrap_or(1)
 }
 
 /// After one Ctrl-C, the running tests end and their labs are deleted. A second one exits at once.

@@ -4,16 +4,17 @@ use std::{
     fmt::Write as _,
     fs,
     path::{Path, PathBuf},
-    process::Command,
 };
-
-use assert_cmd::cargo::cargo_bin;
 
 use super::{
     server::{PASSWORD, Server},
     wizard::{home, start_in},
 };
-use crate::shared::session::{Session, visible_text};
+use crate::shared::session::{
+    Session,
+    isolation::{self, program},
+    visible_text,
+};
 
 pub(crate) const PASSPHRASE: &str = "open sesame";
 /// A wrong secret, which the tests type first.
@@ -39,7 +40,7 @@ fn cluster(server: &Server) -> PathBuf {
     let file = server.file("cluster.toml");
     fs::write(&file, text).unwrap();
     let into = server.folder.path();
-    let issued = Command::new(cargo_bin("quorate"))
+    let issued = isolation::command(program(), server.file("state"))
         .args(["certs", "issue"])
         .arg(&file)
         .arg("--into")
@@ -87,7 +88,7 @@ fn exports(log: &Path, folder: &Path) -> Vec<(String, String)> {
     let mut exports = Vec::new();
     for name in ["a.cast", "a.html", "a.svg", "moving.svg", "a.md"] {
         let out = folder.join(name);
-        let mut export = Command::new(cargo_bin("quorate"));
+        let mut export = isolation::command(program(), folder);
         export.arg("export").arg(log).arg(&out);
         if name.starts_with("moving") {
             export.arg("--animate");
@@ -97,7 +98,7 @@ fn exports(log: &Path, folder: &Path) -> Vec<(String, String)> {
         exports.push((name.to_owned(), fs::read_to_string(&out).unwrap()));
     }
 
-    let report = Command::new(cargo_bin("quorate"))
+    let report = isolation::command(program(), folder)
         .args(["report", "--commands"])
         .arg(log)
         .output()

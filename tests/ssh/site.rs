@@ -1,17 +1,11 @@
 //! A user's home directory with a cluster file, and the servers that are its nodes.
 
-use std::{
-    env,
-    fmt::Write as _,
-    fs,
-    path::PathBuf,
-    process::{Command, Output},
-};
+use std::{env, fmt::Write as _, fs, path::PathBuf, process::Output};
 
-use assert_cmd::cargo::cargo_bin;
 use tempfile::TempDir;
 
 use super::{server::Server, wizard};
+use crate::shared::session::isolation;
 
 /// ssh knows the servers as `etcd-1` and so on, with their host keys. They accept `~/key`, and
 /// `~/locked`, which has a passphrase. `~/.ssh/id` and the agent at `~/agent` do not exist yet.
@@ -72,19 +66,16 @@ impl Site {
 
     /// Runs commands in the home directory, without a terminal.
     pub(crate) fn try_shell(&self, script: &str) -> Output {
-        let programs = cargo_bin("quorate").with_file_name("");
+        let programs = isolation::program().with_file_name("");
         let path = format!(
             "{}:{}:{}",
             self.file("bin").display(),
             programs.display(),
             env::var("PATH").unwrap()
         );
-        let mut shell = Command::new("setsid");
+        let mut shell = isolation::command("setsid", self.file("state"));
         shell.args(["-w", "sh", "-ec", script]).current_dir(&self.home);
-        shell
-            .env("HOME", self.home.path())
-            .env("PATH", path)
-            .env("QUORATE_STATE", self.file("state"));
+        shell.env("HOME", self.home.path()).env("PATH", path);
         shell.env("SSH_AUTH_SOCK", self.file("agent")).output().unwrap()
     }
 

@@ -9,14 +9,13 @@ use std::{
     process::Command,
 };
 
-use assert_cmd::cargo::cargo_bin;
 use tempfile::TempDir;
 
 use super::{
     secrets::{MISTYPED, PASSPHRASE},
     server::{CODE, PASSWORD, Server},
 };
-use crate::shared::session::Session;
+use crate::shared::session::{Session, isolation::program};
 
 pub(super) const LOGIN_PAGE: &str = "How do you log in?";
 pub(super) const LOGGED_IN: &str = "✓ Access ─ ▸ Certificates";
@@ -121,7 +120,7 @@ pub(super) fn start_in(home: &Path, args: &[&str]) -> Session {
     let path = format!("{}/bin:{}", home.display(), env::var("PATH").unwrap());
     let environment =
         [("HOME", home), ("cd", home), ("PATH", Path::new(&path)), ("QUORATE_STATE", &state)];
-    Session::start_with_env(&cargo_bin("quorate"), args, (80, 24), &environment)
+    Session::start_with_env(&program(), args, (80, 24), &environment)
 }
 
 /// Starts the wizard in `home`, and enters these machines.

@@ -13,8 +13,7 @@ use super::fixture::Fixture;
 
 /// Memory for one running lab: its processes and disks, and its share of the snapshots.
 const LAB_KIB: usize = 4 << 20;
-/// Seven machines need seven inotify instances each.
-const LAB_INOTIFY_INSTANCES: usize = 49;
+const INOTIFY_INSTANCES_PER_MACHINE: usize = 7;
 const MAX_LABS: usize = 8;
 /// Longer than an election, for which every lab waits now and then.
 const IDLE_WINDOW: Duration = Duration::from_secs(3);
@@ -28,11 +27,11 @@ pub(crate) struct Admission {
 }
 
 impl Admission {
-    /// With `requested`, exactly that many labs run.
-    pub(crate) fn new(requested: Option<usize>) -> Self {
+    /// With `requested`, exactly that many labs run. No lab has more than `machines`.
+    pub(crate) fn new(requested: Option<usize>, machines: usize) -> Self {
         let by_cores = thread::available_parallelism().map_or(1, usize::from) / 2 + 2;
         let by_memory = number_in("/proc/meminfo", 0) / LAB_KIB;
-        let by_inotify = free_inotify_instances() / LAB_INOTIFY_INSTANCES;
+        let by_inotify = free_inotify_instances() / (machines * INOTIFY_INSTANCES_PER_MACHINE);
         let max_labs = (by_cores + 2).min(by_memory).min(by_inotify).clamp(1, MAX_LABS);
         Self {
             usual_labs: requested.unwrap_or(by_cores),
