@@ -1,10 +1,11 @@
 //! When bash on the node connects instead of sshd, and what passes through it.
 
+mod denial;
+
 use std::{
-    cell::RefCell,
     fs,
     io::{self, Read, Write},
-    net::{Ipv6Addr, SocketAddr, TcpListener},
+    net::{SocketAddr, TcpListener},
     os::unix::fs::PermissionsExt,
     thread,
     time::Instant,
@@ -13,13 +14,11 @@ use std::{
 use quorate::runtime::ssh::{Host, HostError, ssh_host::SshHost};
 
 use super::{
-    client::{FakePrompter, TIMEOUT, connect, run, wait_until},
+    client::{FakePrompter, TIMEOUT, connect, run},
     server::Server,
 };
 use crate::shared::port::ReservedPort;
 
-/// Makes sshd answer "connect failed" for an IPv6 address, as under SELinux, while bash can connect.
-const DENIAL: &str = "AddressFamily inet";
 /// The start of the line that sshd logs for each command.
 const SHELL: &str = "Starting session";
 /// How long quorate relies on bash's finding that a port is closed.
@@ -28,10 +27,6 @@ const POLLS: usize = 20;
 
 fn log_in(server: &Server) -> SshHost {
     connect(&server.spec("bob"), &FakePrompter::default()).unwrap()
-}
-
-fn denied_port() -> ReservedPort {
-    ReservedPort::on(Ipv6Addr::LOCALHOST.into())
 }
 
 /// Opens the port. Each connection echoes up to `limit` bytes, and then closes.
@@ -97,44 +92,6 @@ fn a_relay_passes_on_each_byte_at_once_even_if_cat_hangs() {
     let mut rest = String::new();
     wire.read_to_string(&mut rest).unwrap();
     assert_eq!(rest, "", "dd's statistics are not data");
-}
-
-#[test]
-#[ignore = "needs root and sshd: run scripts/test"]
-fn bash_connects_if_sshd_is_denied_and_is_used_from_then_on() {
-    let server = Server::with_config(DENIAL);
-    let (open, closed) = (denied_port(), denied_port());
-    start_echo(&open, u64::MAX);
-
-    let mut ssh = log_in(&server);
-    let shells = server.count(SHELL);
-    for _ in 0..3 {
-        assert_connects(&mut ssh, open.address);
-    }
-    assert_eq!(server.count(SHELL) - shells, 3);
-    assert_eq!(server.count("connect_to ::1"), 1, "{:#?}", server.log());
-
-    let error = ssh.dial(closed.address, TIMEOUT).err().unwrap();
-    assert!(matches!(error, HostError::Unreachable { to, .. } if to == closed.address), "{error}");
-}
-
-#[test]
-#[ignore = "needs root and sshd: run scripts/test"]
-fn a_port_that_was_closed_at_first_does_not_hide_the_denial() {
-    let server = Server::with_config(DENIAL);
-    let port = denied_port();
-    let [mut starter, mut watcher] = [(); 2].map(|()| log_in(&server));
-    assert_closed(&mut starter, port.address);
-    assert_closed(&mut watcher, port.address);
-
-    start_echo(&port, u64::MAX);
-    run(&mut starter, ": starts etcd").unwrap();
-    assert_connects(&mut starter, port.address);
-
-    let watcher = RefCell::new(watcher);
-    wait_until("a connection that only polls sees the port open", || {
-        watcher.borrow_mut().dial(port.address, TIMEOUT).is_ok()
-    });
 }
 
 #[test]
