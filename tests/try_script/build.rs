@@ -117,7 +117,7 @@ fn without_sudo_the_bundled_openssl_takes_the_place_of_an_administrator() {
 
 #[test]
 fn with_root_the_headers_of_openssl_are_installed_and_used() {
-    let apt_get = ("apt-get", r#"case $* in *'install libssl-dev') rm ~/missing ;; esac"#);
+    let apt_get = ("apt-get", "case $* in *'install libssl-dev') rm ~/missing ;; esac");
     let pkg_config = ("pkg-config", "[ ! -e ~/missing ]");
     let computer = Computer::debian(&[BUILDING_CARGO, apt_get, pkg_config, ("id", "echo 0")]);
     computer.write("missing", "libssl-dev\n");

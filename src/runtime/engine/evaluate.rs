@@ -285,8 +285,10 @@ fn check_nodes(
     let files = config.vault.node_files();
     let nodes = || NodeContext::all(cluster, files, surveys);
 
-    let planned = if config.is_mutating() {
-        with_plan_text(config, overview, |plan| plan.tasks_by_node())
+    // Planning every task takes time, and only the check of apt's lock reads them.
+    let is_apt_locked = surveys.values().any(|node| node.facts.apt_lock.is_some());
+    let planned = if config.is_mutating() && is_apt_locked {
+        with_plan_text(config, overview, |plan: &PlanText<'_>| plan.tasks_by_node())
     } else {
         BTreeMap::new()
     };
