@@ -6,6 +6,8 @@ target=${CARGO_TARGET_DIR:-target}
 program=$target/debug/quorate
 
 has() { command -v "$1" >/dev/null; }
+can_sudo() { sh src/runtime/practice/mode/can_sudo.sh; }
+can_install_packages() { has apt-get && { [ "$(id -u)" = 0 ] || can_sudo; }; }
 has_system_openssl() { [ -n "${OPENSSL_NO_VENDOR:-}" ] || pkg-config --atleast-version 1.1.1 openssl 2>/dev/null; }
 
 # Without OpenSSL's headers, the build compiles an OpenSSL of its own, which takes minutes.
@@ -48,7 +50,7 @@ missing_tools() {
   done
 }
 
-# For computers without apt, on which scripts/packages installs nothing.
+# For users for whom scripts/packages can install nothing.
 tools_obstacle() {
   # macOS has stubs of the tools, which only offer to install them.
   if [ "$(uname -s)" = Darwin ]; then
@@ -59,6 +61,8 @@ tools_obstacle() {
   packages=$(missing_tools | tr '\n' ' ')
   if [ -z "$packages" ]; then
     return
+  elif has apt-get; then
+    remedy='ask an administrator to run: apt-get install build-essential perl'
   elif has dnf; then
     remedy="run: sudo dnf install ${packages% }"
   elif has pacman; then
@@ -125,7 +129,7 @@ memory_obstacle() {
 build_obstacles() {
   rust_obstacle
   memory_obstacle
-  has apt-get || tools_obstacle
+  can_install_packages || tools_obstacle
 }
 
 # For a computer that needs no practice machines.
@@ -135,7 +139,7 @@ check_and_build() {
     echo "$found" >&2
     exit 3
   fi
-  if has apt-get; then scripts/packages build openssl; fi
+  if can_install_packages; then scripts/packages build openssl; fi
   build
 }
 

@@ -53,7 +53,7 @@ print_lines() {
 show_progress() {
   next_line=$((started + 3))
   while sleep 1 >/dev/null 2>&1 4>&- && kill -0 $$ 2>/dev/null; do
-    activity=$(tail -c 2000 "$log" | tr '\r' '\n' | final_lines | sed 's/^ *//' | tail -n 1)
+    activity=$(last_line)
     report="$doing, $(time_since "$started")${activity:+: $activity}"
     if [ -z "$erase" ] && [ "$(date +%s)" -ge $next_line ]; then
       printf '%.120s\n' "$report"
@@ -64,6 +64,9 @@ show_progress() {
     fi
   done
 }
+
+# In the C locale, because the tools of macOS refuse a character that `tail` has cut in two.
+last_line() { tail -c 2000 "$log" | LC_ALL=C tr '\r' '\n' | final_lines | tail -n 1 | LC_ALL=C sed 's/^ *//'; }
 
 end_progress() {
   kill "$progress" 2>/dev/null

@@ -111,8 +111,14 @@ fn without_sudo_the_bundled_openssl_takes_the_place_of_an_administrator() {
     }
 
     computer.write("missing", "libssl-dev\nbuild-essential\n");
-    let (code, errors) = computer.run("scripts/install");
-    assert!(code == 3 && errors.ends_with("to run: apt-get install build-essential\n"), "{errors}");
+    for script in ["scripts/install", "scripts/try"] {
+        let (code, errors) = computer.run(&format!("rm -f ~/bin/cc; {script}"));
+        assert!(
+            code == 3 && errors.contains("to run: apt-get install build-essential"),
+            "{errors}"
+        );
+        assert!(!errors.contains("libssl"), "{errors}");
+    }
 }
 
 #[test]
