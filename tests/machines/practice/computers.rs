@@ -201,6 +201,9 @@ fn the_container_keeps_the_work(computer: &mut Computer) {
     computer.sh(report).assert_exit(0).assert_prints("icc-etcd-2");
     let elsewhere = computer.sh("cd / && quorate status practice");
     elsewhere.assert_exit(0).assert_prints("reads and writes files in /home/student/");
+    // This computer has no Rust. `tests/try_script/install.rs` has one that can build.
+    computer.sh("scripts/install ~/bin").assert_exit(0).assert_prints("for practice only");
+    computer.sh("~/bin/quorate status practice").assert_exit(0);
     assert!(!computer.sh(TRY).assert_exit(0).stderr.contains("PRIVILEGED"), "it is said once");
 }
 
