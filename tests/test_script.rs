@@ -96,9 +96,10 @@ impl Checkout {
     }
 
     fn test(&self, arguments: &str, variables: &[(&str, &str)]) -> Run {
-        let mut command = self.command("bash");
+        let mut command = self.command("env");
         command
-            .arg("scripts/test")
+            // A background job ignores Ctrl-C, and passes that on to its children.
+            .args(["--default-signal=INT", "bash", "scripts/test"])
             .args(arguments.split_whitespace())
             .envs(variables.iter().copied());
         let output = command.env("CALLS", self.dir.path()).process_group(0).output().unwrap();
@@ -237,6 +238,13 @@ fn for_begins_with_unknown_tests_and_then_takes_the_oldest() {
     let results = ["a", "b", "a"].map(|name| format!("\t\t\tpassed\t1\tssh/{name}\n"));
     fs::write(checkout.root.join("target/tests/results"), results.concat()).unwrap();
     assert_eq!(checkout.test("--for 20m", &[]).ran, "cba");
+}
+
+#[test]
+fn ctrl_c_is_no_failure_of_a_test() {
+    let run = Checkout::without_history().test("", &[("SCREENS", "kill -INT 0")]);
+    assert_eq!(run.code, Some(130), "{}", run.stdout);
+    assert!(!run.stdout.contains("FAILED"), "{}", run.stdout);
 }
 
 #[test]

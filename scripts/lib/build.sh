@@ -28,7 +28,7 @@ build() {
   phase 'Building quorate' 'Built quorate' cargo_with_progress build --locked --bin quorate
 }
 
-# Each obstacle is a line: `label: problem; remedy`.
+# Each obstacle is `label: problem; remedy`.
 rust_obstacle() {
   needed=$(sed -n 's/^rust-version = "1\.\([0-9]*\).*/\1/p' Cargo.toml)
   installed=$(cargo --version 2>/dev/null | sed -n 's/^cargo 1\.\([0-9]*\).*/\1/p')
@@ -54,23 +54,22 @@ missing_tools() {
 tools_obstacle() {
   # macOS has stubs of the tools, which only offer to install them.
   if [ "$(uname -s)" = Darwin ]; then
-    xcode-select -p >/dev/null 2>&1 || echo 'tools: the build needs a C compiler; run: xcode-select --install'
+    xcode-select -p >/dev/null 2>&1 || printf 'tools: the build needs a C compiler; run:\n  xcode-select --install\n'
     return
   fi
 
-  packages=$(missing_tools | tr '\n' ' ')
-  if [ -z "$packages" ]; then
-    return
-  elif has apt-get; then
-    remedy='ask an administrator to run: apt-get install build-essential perl'
+  packages=$(missing_tools | tr '\n' ' ' | sed 's/ $//')
+  [ -n "$packages" ] || return 0
+  if has apt-get; then
+    printf 'tools: the build needs a C compiler, make and Perl; ask an administrator to run:\n'
+    printf '  apt-get install build-essential perl\n'
   elif has dnf; then
-    remedy="run: sudo dnf install ${packages% }"
+    printf 'tools: the build needs packages that are missing; run:\n  sudo dnf install %s\n' "$packages"
   elif has pacman; then
-    remedy='run: sudo pacman -S --needed gcc make perl'
+    printf 'tools: the build needs packages that are missing; run:\n  sudo pacman -S --needed gcc make perl\n'
   else
-    remedy="install your system's packages for: ${packages% }"
+    echo "tools: the build needs $packages; install your system's packages for those"
   fi
-  echo "tools: the build needs a C compiler, make and Perl with its standard modules; $remedy"
 }
 
 space_obstacle() {

@@ -9,6 +9,11 @@ time_since() {
 
 can_redraw() { [ -t 1 ] && [ "${TERM:-dumb}" != dumb ] && [ -z "${ACCESSIBLE:-}" ]; }
 
+# Gives the reason for sudo's prompt, if the next sudo is going to show one: `announce_sudo 'install packages'`.
+announce_sudo() {
+  [ "$(id -u)" = 0 ] || sudo -n true 2>/dev/null || echo "sudo needs your password to $1"
+}
+
 # Runs a command, shows its progress meanwhile, and returns its exit code:
 #
 #   phase 'Building quorate' 'Built quorate' cargo build

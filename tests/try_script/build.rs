@@ -80,7 +80,7 @@ fn the_printed_command_gives_fedora_the_perl_modules_that_openssl_needs() {
     let (code, errors) = computer.run("scripts/install");
     assert_eq!(code, 3, "{errors}");
 
-    let (_, advice) = errors.split_once("run: ").unwrap();
+    let (_, advice) = errors.split_once("run:\n  ").unwrap();
     assert_eq!(advice, "sudo dnf install perl-FindBin perl-IPC-Cmd perl-Time-Piece\n");
     computer.output_of(advice);
     assert_eq!(computer.run("scripts/install").0, BUILD_STARTED);
@@ -99,7 +99,7 @@ fn with_the_headers_of_openssl_the_build_needs_a_compiler_but_no_perl() {
 fn a_mac_without_its_compiler_gets_the_command_that_installs_it() {
     let computer = Computer::new("Darwin", &[CARGO, ("xcode-select", "exit 2")]);
     let (code, errors) = computer.run("scripts/install");
-    assert!(code == 3 && errors.contains("run: xcode-select --install"), "{errors}");
+    assert!(code == 3 && errors.contains("run:\n  xcode-select --install"), "{errors}");
 }
 
 #[test]
@@ -114,11 +114,26 @@ fn without_sudo_the_bundled_openssl_takes_the_place_of_an_administrator() {
     for script in ["scripts/install", "scripts/try"] {
         let (code, errors) = computer.run(&format!("rm -f ~/bin/cc; {script}"));
         assert!(
-            code == 3 && errors.contains("to run: apt-get install build-essential"),
+            code == 3
+                && errors.contains("administrator")
+                && errors.contains("install build-essential"),
             "{errors}"
         );
         assert!(!errors.contains("libssl"), "{errors}");
     }
+}
+
+#[test]
+fn a_sudo_that_fails_stops_the_build_only_if_it_lacks_more_than_openssl() {
+    let sudo = ("sudo", "echo 'sudo: a password is required' >&2; exit 1");
+    let computer = Computer::debian(&[BUILDING_CARGO, sudo]);
+    computer.write("missing", "libssl-dev\n");
+    let output = computer.output_of("scripts/install ~/bin && quorate");
+    assert!(output.starts_with("sudo needs your password to run: apt-get install libssl-dev\n"));
+    assert!(output.contains("compiles OpenSSL instead") && output.ends_with("OpenSSL: 0\n"));
+
+    computer.write("missing", "libssl-dev\nbuild-essential\n");
+    assert_eq!(computer.run("scripts/install ~/bin").0, 1);
 }
 
 #[test]

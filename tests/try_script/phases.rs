@@ -3,7 +3,7 @@
 use std::{fs, path::Path};
 
 use crate::{
-    computer::{BUILDING_CARGO, Computer, StandIn},
+    computer::{BUILDING_CARGO, Computer, StandIn, engine},
     shared::session::Session,
 };
 
@@ -116,6 +116,19 @@ fn a_prompt_of_sudo_stays_visible() {
 
     session.press("secret\r");
     assert_eq!(session.wait_for_exit().0, 0);
+}
+
+#[test]
+fn the_container_waits_for_a_whole_yes() {
+    let computer = Computer::new("Darwin", &[("docker", &engine("Server:"))]);
+    for (answer, code) in [("no\r", 3), ("yes\r", 0)] {
+        let mut session = in_terminal(&computer);
+        session.wait_for("Continue?");
+        session.press("y\r");
+        session.wait_for("Type yes to continue");
+        session.press(answer);
+        assert_eq!(session.wait_for_exit().0, code);
+    }
 }
 
 #[test]
