@@ -1,13 +1,12 @@
 # shellcheck shell=sh
 # The build that scripts/try, scripts/install and scripts/test share. They source this in the top folder.
+# shellcheck source=scripts/lib/computer.sh
+. scripts/lib/computer.sh
 # shellcheck source=scripts/lib/phase.sh
 . scripts/lib/phase.sh
 target=${CARGO_TARGET_DIR:-target}
 program=$target/debug/quorate
 
-has() { command -v "$1" >/dev/null; }
-can_sudo() { sh src/runtime/practice/mode/can_sudo.sh; }
-can_install_packages() { has apt-get && { [ "$(id -u)" = 0 ] || can_sudo; }; }
 has_system_openssl() { [ -n "${OPENSSL_NO_VENDOR:-}" ] || pkg-config --atleast-version 1.1.1 openssl 2>/dev/null; }
 
 # Without OpenSSL's headers, the build compiles an OpenSSL of its own, which takes minutes.
