@@ -58,16 +58,19 @@ print_lines() {
 show_progress() {
   next_line=$((started + 3))
   while sleep 1 >/dev/null 2>&1 4>&- && kill -0 $$ 2>/dev/null; do
-    activity=$(last_line)
-    report="$doing, $(time_since "$started")${activity:+: $activity}"
     if [ -z "$erase" ] && [ "$(date +%s)" -ge $next_line ]; then
-      printf '%.120s\n' "$report"
+      printf '%.120s\n' "$(progress_line)"
       next_line=$(($(date +%s) + 45))
     elif [ -n "$erase" ] && ! is_asking_for_password; then
       # The terminal must not wrap this line, because only its last row could be erased.
-      printf '%s\033[?7l%s \033[?7h' "$erase" "$report"
+      printf '%s\033[?7l%s \033[?7h' "$erase" "$(progress_line)"
     fi
   done
+}
+
+progress_line() {
+  activity=$(last_line)
+  printf %s "$doing, $(time_since "$started")${activity:+: $activity}"
 }
 
 # In the C locale, because the tools of macOS refuse a character that `tail` has cut in two.
