@@ -15,6 +15,7 @@ pub mod script;
 pub mod side_ports;
 pub mod spec;
 pub mod status;
+pub mod status_checks;
 pub mod steps;
 pub mod student;
 pub mod survey;

@@ -22,7 +22,7 @@ use quorate::{
         reconcile::{self},
         render::{plan_text::Basis, puppet, shell_script},
         script::{LocalFile, Script, Task},
-        status::node_report::NodeReport,
+        status_checks::node_report::NodeReport,
         steps::{
             Assignment, NodeContext, NodeFiles, NodeInputs, Operation, RootUserFiles, SurveyedNode,
             backup::{

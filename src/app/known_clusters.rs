@@ -10,7 +10,7 @@ use std::{
 use jiff::{Timestamp, Zoned};
 
 use super::{
-    certificates::{expiry_warning, served::ServedCertificates},
+    certificates::{expiry_warning, served},
     cluster_file::{self, CLUSTER_FILE, LoadedCluster, find_file},
     cluster_list::{self, Folder, ListedCluster},
     connector::status_reader,
@@ -202,12 +202,8 @@ fn live_verdict(loaded: &LoadedCluster, was_up: bool) -> Option<(Verdict, String
         return None;
     }
 
-    let served = ServedCertificates::new(
-        reader.served_chains(),
-        &vault,
-        &status,
-        lock_file::is_managed(loaded),
-    );
+    let served =
+        served::read(reader.served_chains(), &vault, &status, lock_file::is_managed(loaded));
     let total = status.members.len();
     let up = status.members.iter().filter(|member| member.is_up()).count();
     Some(match status.health() {

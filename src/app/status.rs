@@ -1,7 +1,6 @@
 //! Asks a cluster for its current health, and collects what else needs attention. `status`, the
 //! metrics, the end of a run and the screen all get their findings here.
 
-mod drift;
 mod findings;
 pub(crate) mod for_run;
 
@@ -10,7 +9,7 @@ use std::{collections::BTreeMap, sync::Arc, thread, time::Duration};
 use self::findings::Evidence;
 use super::{
     Error, Exit, Result, backups,
-    certificates::{expiry_warning, served::ServedCertificates},
+    certificates::{expiry_warning, served},
     cluster_file::LoadedCluster,
     connector::status_reader,
     launch::{open_certificates, watch_config},
@@ -23,11 +22,9 @@ use crate::{
     logic::{
         connect::{Client, client_status::ClientStatus, members_ca::MembersCa},
         findings::{Diagnosis, FindingId, Key, Tag, found, merge, values},
-        reconcile::{KnownCluster, tls_move_finding, unfinished_restore, unfinished_upgrade},
-        status::{
-            Health, MemberStatus, NoAnswer, NoAnswerKind, Obstacle, Reach, Readings, Status,
-            node_report::NodeReport,
-        },
+        reconcile::{KnownCluster, tls_move_finding, unfinished_restore},
+        status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Obstacle, Reach, Readings, Status},
+        status_checks::{node_report::NodeReport, served::ServedCertificates},
         steps::backup::status::BackupStatus,
         survey::endpoint::{Endpoint, Port},
     },
@@ -129,13 +126,6 @@ impl Trust {
         Ok(Self { local_faults, members_ca, is_refused })
     }
 
-    fn application_warnings(&self, applications: &[ClientStatus]) -> Vec<Diagnosis> {
-        match self.members_ca {
-            Some(members_ca) => members_ca.findings(applications),
-            None => applications.iter().filter_map(|client| client.finding(false)).collect(),
-        }
-    }
-
     /// Empty if this folder does not have the members' CA, and so cannot judge the applications.
     fn application_states(&self, applications: &[ClientStatus]) -> Vec<(Client, &'static str)> {
         if self.members_ca == Some(MembersCa::Unseen) || self.is_refused {
@@ -216,14 +206,14 @@ fn query_with_warning_days(
 
     let now_unix = jiff::Timestamp::now().as_second();
     if !status.members.iter().any(MemberStatus::is_up) {
-        served.add_expired_files(&reports, &vault, &status, now_unix);
+        served::add_expired_files(&mut served, &reports, &vault, &status, now_unix);
     }
-    let mut evidence = Evidence {
+    let evidence = Evidence {
         loaded,
         vault: &vault,
         status: &status,
         reader: Arc::new(reader),
-        served: &mut served,
+        served: &served,
         reports: &reports,
         trust: &trust,
         now_unix,
@@ -390,12 +380,8 @@ fn query_members(
 
     // A cause is not worth a prompt, or the wait for a machine that is off.
     let diagnoser = reader_with(&polled, Arc::new(ssh.non_interactive()));
-    let served = ServedCertificates::new(
-        reader.served_chains(),
-        vault,
-        &status,
-        lock_file::is_managed(loaded),
-    );
+    let served =
+        served::read(reader.served_chains(), vault, &status, lock_file::is_managed(loaded));
     diagnoser.add_causes(&mut status, DIAGNOSIS_WAIT, |member| with_causes && is_stopped(member));
 
     let is_plain = |member| !Endpoint::listed(member, Port::Client, vault.listed_members()).has_tls;
@@ -419,7 +405,9 @@ fn query_members(
         };
     }
 
-    let mut warnings = unfinished_operations(loaded, &status, recorded.is_in_restore);
+    let is_healthy = status.health() == Health::Healthy;
+    let mut warnings =
+        Vec::from_iter(recorded.is_in_restore.then(|| unfinished_restore(is_healthy)));
     if with_causes {
         let strain = diagnoser.explain_strain(&status, &reader.strain_metrics(), DIAGNOSIS_WAIT);
         status.add_slow_machines(&strain);
@@ -455,21 +443,6 @@ fn record_filter(
         Err(_) if member.fails_with(NoAnswerKind::FormerCluster) => true,
         Err(_) => may_stop_on_purpose || (depth == Depth::Causes && is_stopped(member)),
     }
-}
-
-fn unfinished_operations(
-    loaded: &LoadedCluster,
-    status: &Status,
-    is_in_restore: bool,
-) -> Vec<Diagnosis> {
-    let mut warnings = Vec::new();
-    if is_in_restore {
-        warnings.push(unfinished_restore(status.health() == Health::Healthy));
-    }
-
-    let versions = status.members.iter().filter_map(|m| Some(m.response.as_ref().ok()?.version));
-    warnings.extend(unfinished_upgrade(loaded.etcd.version, versions));
-    warnings
 }
 
 /// Caveats about the members' answers, as sentences.

@@ -35,6 +35,7 @@ mod unfinished;
 
 use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
 
+pub(crate) use self::differences::merge as merge_difference;
 use self::start_over::EarlierAttempt;
 pub use self::{
     advice::Advice,

@@ -1,11 +1,7 @@
 //! Interprets a poll: whether clients can write, and how many more members can fail.
 
-pub mod client_port;
-pub mod installed;
-pub mod mismatch;
 pub mod monitoring;
 mod no_answer;
-pub mod node_report;
 mod obstacle;
 mod reach;
 mod strangers;

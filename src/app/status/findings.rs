@@ -1,36 +1,20 @@
-//! Turns what the members, their nodes and the folder have shown into the list of findings.
+//! Completes the facts about a cluster and its folder, and hands them to the checks of `status`.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeMap, sync::Arc};
 
-use itertools::Itertools;
-
-use super::{
-    DIAGNOSIS_WAIT, Trust,
-    drift::{self, Drift},
-};
+use super::{DIAGNOSIS_WAIT, Trust};
 use crate::{
-    app::{
-        certificates::{client_expiry, served::ServedCertificates},
-        cluster_file::LoadedCluster,
-        keys, lock_file,
-    },
+    app::{certificates::client_expiry, cluster_file::LoadedCluster, keys, lock_file},
     cluster::{Member, MemberName, extra_name::ExtraName},
-    event::{observation::KnownMember, words::list},
     logic::{
-        connect::{client_network, members_ca::MembersCa},
         findings::{Diagnosis, FindingId, Key, found, values},
-        reconcile::{folder_age::FolderAge, unfinished_upgrade, unlisted_member},
-        status::{
-            Health, MemberStatus, NoAnswerKind, Status,
-            client_port::{ClientPort, ClientPorts},
-            installed,
-            node_report::NodeReport,
+        reconcile::folder_age::FolderAge,
+        status::{Health, MemberStatus, NoAnswerKind, Status},
+        status_checks::{
+            Detected, Observed, advise_newer_folder, client_port::ClientPort,
+            node_report::NodeReport, records::Records, served::ServedCertificates,
         },
         steps::backup::status::BackupStatus,
-        survey::endpoint::is_all_plain,
     },
     pki::extra_names,
     runtime::engine::{Vault, status::StatusReader},
@@ -42,7 +26,7 @@ pub(super) struct Evidence<'a> {
     pub status: &'a Status,
     /// Never prompts.
     pub reader: Arc<StatusReader>,
-    pub served: &'a mut ServedCertificates,
+    pub served: &'a ServedCertificates,
     pub reports: &'a BTreeMap<MemberName, NodeReport>,
     pub trust: &'a Trust,
     pub now_unix: i64,
@@ -52,70 +36,71 @@ pub(super) struct Evidence<'a> {
 impl Evidence<'_> {
     /// `of_members` has the unfinished operations and the slow machines.
     pub(super) fn findings(
-        &mut self,
+        &self,
         of_members: Vec<Diagnosis>,
         backups: &mut BackupStatus,
     ) -> Vec<Diagnosis> {
         let Self { loaded, status, trust, now_unix, warning_days, .. } = *self;
-        let mut all = status.findings();
-        if !lock_file::is_managed(loaded) {
-            all = all.into_iter().map(before_takeover).collect();
-        }
-        all.extend_from_slice(&trust.local_faults);
+        let reports = self.reports_with_client_ports();
+        let mut observed = self.observed(&reports);
+        let mut detected = observed.detect();
 
-        let mut of_nodes = of_members;
-        of_nodes.extend(
-            self.reports
-                .iter()
-                .filter_map(|(node, report)| report.disk?.warning(&loaded.cluster, node)),
-        );
-        let mut mismatches = Vec::new();
-        if self.can_compare_with_folder() {
-            let files = self.vault.node_files();
-            mismatches =
-                installed::mismatches(files, &loaded.cluster.data_dir, status, self.reports);
-            of_nodes.extend(self.unapplied_changes());
+        // The nodes' records take sudo, so they are read only if something differs.
+        let so_far = detected.findings.iter().chain(&of_members).chain(&backups.warnings);
+        if observed.depends_on_folder_age(so_far) {
+            observed.records = self.reader.read_change_records(status);
+            detected = observed.detect();
         }
-        of_nodes.extend(trust.application_warnings(self.vault.applications()));
-        of_nodes.extend(client_network::finding(loaded));
-        of_nodes.extend(self.lockouts());
 
-        let mut drift = Drift {
-            folder: self.vault.folder_version(),
-            mismatches,
-            member_changes: drift::member_changes(&self.vault.spec().cluster, &loaded.cluster),
-            has_new_id: self.vault.listed_cluster().is_some_and(|locked| {
-                status.answers().any(|seen| seen.reads && seen.cluster != locked)
-            }),
-            served: self.served,
-        };
-        let so_far = [of_nodes.as_slice(), &backups.warnings].concat();
-        let age = drift.folder_age(&self.reader, status, &so_far);
-
-        // A faulty certificate in the folder has to be replaced before anything is installed.
-        if trust.local_faults.is_empty() {
-            all.extend(drift.served.findings(now_unix, warning_days));
-        }
+        let Detected { findings, age } = detected;
+        let mut all = [trust.local_faults.clone(), of_members, findings].concat();
         let renewals = [FindingId::CertificateDates, FindingId::CaExpires, FindingId::CaExpired];
         let members_are_due = all.iter().any(|finding| {
             renewals.iter().any(|id| finding.id() == *id)
                 || finding.is(Key::CERTIFICATE_NOT_INSTALLED_OLDER_DUE)
         });
-        all.extend(of_nodes);
         all.extend(client_expiry::warnings(loaded, now_unix, warning_days, members_are_due));
         all.extend(client_expiry::reminders(loaded, now_unix, warning_days));
-
-        // The newer folder may have replaced the distribution's package with a release.
-        let is_of_packages = |found: &mut Diagnosis| found.id() == FindingId::DistributionUpgrade;
-        if age == FolderAge::Older && all.extract_if(.., is_of_packages).count() > 0 {
-            let versions = || status.answers().map(|seen| seen.version);
-            all.extend(unfinished_upgrade(versions().max(), versions()));
-        }
-        drift.report(age, &mut all);
         if age != FolderAge::Current {
-            backups.warnings.iter_mut().for_each(drift::advise_newer_folder);
+            all.iter_mut().chain(&mut backups.warnings).for_each(advise_newer_folder);
         }
         all
+    }
+
+    fn observed<'a>(&'a self, reports: &'a BTreeMap<MemberName, NodeReport>) -> Observed<'a> {
+        let Self { loaded, vault, status, served, trust, now_unix, warning_days, .. } = *self;
+        let node_files = vault.node_files();
+        let certificates = node_files.values().map(|files| files.cert.as_bytes());
+        let lacks_address = |member: &&Member| {
+            let address = [ExtraName::Ip(member.address.ip())];
+            let files = node_files.get(&member.name);
+            files.is_some_and(|files| {
+                !extra_names::missing_in(files.cert.as_bytes(), &address).is_empty()
+            })
+        };
+        let uncertified = loaded.cluster.members.iter().filter(lacks_address);
+
+        Observed {
+            spec: vault.spec(),
+            polled: &loaded.cluster,
+            node_files,
+            applications: vault.applications(),
+            is_managed: lock_file::is_managed(loaded),
+            locked_id: vault.listed_cluster(),
+            missing_names: certificates
+                .flat_map(|pem| extra_names::missing_in(pem, &loaded.extra_names))
+                .cloned()
+                .collect(),
+            uncertified: uncertified.map(|member| member.name.clone()).collect(),
+            has_local_fault: !trust.local_faults.is_empty(),
+            status,
+            members_ca: trust.members_ca,
+            served,
+            reports,
+            records: Records::new(vault.folder_version(), &[], 0),
+            now_unix,
+            warning_days,
+        }
     }
 
     /// What could not be seen for lack of a key or a login.
@@ -149,163 +134,24 @@ impl Evidence<'_> {
         })
     }
 
-    /// Not during an outage or a move to a new CA, where that advice would compete with the remedy.
-    fn can_compare_with_folder(&self) -> bool {
-        matches!(self.status.health(), Health::Healthy | Health::Degraded)
-            && self.trust.members_ca.is_some_and(MembersCa::is_applied)
-            && lock_file::is_managed(self.loaded)
-    }
-
-    /// The members, addresses and names that only the cluster or only its file has.
-    fn unapplied_changes(&self) -> Vec<Diagnosis> {
-        let files = self.vault.node_files();
-        let mut all = self.membership_changes();
-        all.extend(self.planned_moves());
-
-        let names: BTreeSet<_> = files
-            .values()
-            .flat_map(|files| {
-                extra_names::missing_in(files.cert.as_bytes(), &self.loaded.extra_names)
-            })
-            .collect();
-        if !names.is_empty() {
-            all.push(found(
-                Key::EXTRA_NAMES_MISSING,
-                None,
-                values!(names = names.iter().join(", ")),
-            ));
+    /// Reads the client ports again as root, where sudo works without a prompt.
+    fn reports_with_client_ports(&self) -> BTreeMap<MemberName, NodeReport> {
+        let mut reports = self.reports.clone();
+        if !Observed::has_clients(self.vault.applications()) {
+            return reports;
         }
-        all
-    }
-
-    fn membership_changes(&self) -> Vec<Diagnosis> {
-        let in_file = &self.loaded.cluster.members;
-        let listed = self.status.member_list();
-        let is_same = |member: &Member, entry: &KnownMember| {
-            entry.name == member.name.as_str()
-                || entry.peer_urls.contains(&member.address.peer_url())
-        };
-
-        let added =
-            in_file.iter().filter(|member| !listed.iter().any(|entry| is_same(member, entry)));
-        let removed = listed.iter().filter(|entry| {
-            !entry.name.is_empty() && !in_file.iter().any(|member| is_same(member, entry))
-        });
-
-        let is_down = |entry: &KnownMember| {
-            self.status
-                .members
-                .iter()
-                .any(|member| member.name == entry.name && member.response.is_err())
-        };
-        if let (Ok(new), Ok(old)) = (added.clone().exactly_one(), removed.clone().exactly_one())
-            && is_down(old)
-        {
-            return vec![found(
-                Key::REPLACEMENT_PENDING,
-                Some(&new.name),
-                values!(member = old.name),
-            )];
-        }
-
-        let added = added.map(|member| self.not_a_member(member));
-        let learners = in_file
-            .iter()
-            .filter(|member| listed.iter().any(|entry| entry.learner && is_same(member, entry)))
-            .map(|member| found(Key::LEARNER, Some(&member.name), values!()));
-        added.chain(learners).chain(removed.map(|entry| unlisted_member(entry, listed))).collect()
-    }
-
-    fn not_a_member(&self, member: &Member) -> Diagnosis {
-        let address = [ExtraName::Ip(member.address.ip())];
-        let files = self.vault.node_files().get(&member.name);
-        let is_certified = files.is_none_or(|files| {
-            extra_names::missing_in(files.cert.as_bytes(), &address).is_empty()
-        });
-        let key = if is_certified { Key::NOT_A_MEMBER } else { Key::NOT_A_MEMBER_UNCERTIFIED };
-        found(key, Some(&member.name), values!()).look()
-    }
-
-    /// Reports the members that answer at another address than the cluster file gives them.
-    fn planned_moves(&self) -> Option<Diagnosis> {
-        let serves_elsewhere = |member: &&Member| {
-            self.status.members.iter().any(|polled| {
-                polled.is_up()
-                    && polled.name == member.name.as_str()
-                    && polled.address != member.address
-            })
-        };
-        let nodes: Vec<_> = self
-            .loaded
-            .cluster
-            .members
-            .iter()
-            .filter(serves_elsewhere)
-            .map(|member| &member.name)
-            .collect();
-
-        let key = if self.served.awaits_installation() {
-            Key::CHANGE_NOT_APPLIED
-        } else {
-            Key::CHANGE_NOT_APPLIED_ADDRESS
-        };
-        (!nodes.is_empty())
-            .then(|| found(key, None, values!(nodes = list(&nodes), what = "a new address")))
-    }
-
-    /// What keeps the connected applications out, as the nodes see it.
-    fn lockouts(&self) -> Vec<Diagnosis> {
-        let applications = self.vault.applications().iter();
-        let clients: Vec<_> = applications
-            .filter(|status| status.expires_unix.is_some())
-            .map(|status| &status.client)
-            .collect();
-        if clients.is_empty() {
-            return Vec::new();
-        }
-
-        // The applications' files are for a cluster with TLS.
-        if is_all_plain(self.status.member_list()) {
-            return vec![found(Key::NO_TLS, None, values!()).look()];
-        }
-
-        let ports = ClientPorts {
-            nodes: self.read_client_ports(),
-            cluster: &self.loaded.cluster,
-            status: self.status,
-            policy: self.loaded.firewall.as_ref(),
-        };
-        let mut all = ports.closed(&list(&clients));
-        // If a member's own certificate has expired, its clients are not to blame.
-        if self.served.end_unix().is_some_and(|end| end > self.now_unix) {
-            all.extend(ports.refusals());
-        }
-        all
-    }
-
-    /// Reads them again as root, where sudo works without a prompt.
-    fn read_client_ports(&self) -> BTreeMap<MemberName, ClientPort> {
-        let mut ports: BTreeMap<_, _> = self
-            .reports
-            .iter()
-            .map(|(node, report)| (node.clone(), report.client_port.clone()))
-            .collect();
         let lacks_root = |member: &MemberStatus| {
-            ports.iter().any(|(node, port)| node.as_str() == member.name && !port.is_read_as_root)
+            let mut own = self.reports.iter().filter(|(node, _)| node.as_str() == member.name);
+            own.any(|(_, report)| !report.client_port.is_read_as_root)
         };
 
         let script = ClientPort::script(&self.loaded.cluster).build();
-        let outputs = self.reader.read_all(self.status, &script, DIAGNOSIS_WAIT, lacks_root);
-        ports.extend(outputs.into_iter().map(|(node, output)| (node, ClientPort::parse(&output))));
-        ports
-    }
-}
-
-/// Replaces a remedy that needs a cluster which quorate manages.
-fn before_takeover(finding: Diagnosis) -> Diagnosis {
-    if finding.is(Key::ALARM_NOSPACE) || finding.is(Key::NEVER_STARTED) {
-        finding.with_remedy_of(Key::REPAIR_FIRST)
-    } else {
-        finding
+        for (node, output) in self.reader.read_all(self.status, &script, DIAGNOSIS_WAIT, lacks_root)
+        {
+            if let Some(report) = reports.get_mut(&node) {
+                report.client_port = ClientPort::parse(&output);
+            }
+        }
+        reports
     }
 }

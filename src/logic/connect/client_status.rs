@@ -121,6 +121,20 @@ impl ClientStatus {
         }
     }
 
+    #[cfg(test)]
+    pub(crate) fn up_to_date(kind: crate::logic::spec::Application) -> Self {
+        Self {
+            client: Client { kind, name: None },
+            problem: None,
+            kept_ca: None,
+            expires_unix: Some(i64::MAX),
+            knows_no_member: false,
+            lacks_address: false,
+            can_move_in_stages: true,
+            cluster: "prod".to_owned(),
+        }
+    }
+
     /// The command that brings the client's files up to date.
     pub fn command(&self) -> String {
         self.client.command(&self.cluster)

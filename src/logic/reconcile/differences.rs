@@ -66,7 +66,7 @@ pub(super) fn of_cluster(
 }
 
 /// Adds a difference, or only its node and cost if another node has the same one.
-pub(super) fn merge(all: &mut Vec<Difference>, new: Difference) {
+pub(crate) fn merge(all: &mut Vec<Difference>, new: Difference) {
     let Some(same) = all.iter_mut().find(|difference| difference.is_same(&new)) else {
         return all.push(new);
     };

@@ -22,7 +22,7 @@ use crate::base::sanitize;
 ///
 /// `cat` cannot relay: that of uutils 0.8 and 0.9 uses splice(2), which keeps sshd's pipe locked while
 /// the socket is idle or full, and so hangs the whole connection. With `bs`, `dd` passes on each partial
-/// read at once. `status/client_port.sh` knows these programs by name, to tell them from applications.
+/// read at once. `status_checks/client_port.sh` knows these programs by name, to tell them from applications.
 const SCRIPT: &str = "printf %s \"$2\"; { read -r _; kill $$; } <&0 >&- 2>&- & \
      exec 3<>\"/dev/tcp/$0/$1\"; failed=$?; exec 2>/dev/null; kill -9 %%; wait; [ $failed = 0 ] || exit; \
      printf %s \"$2\"; dd bs=65536 <&3 & exec >&-; dd bs=65536 >&3; kill %%";

@@ -19,7 +19,8 @@ use crate::{
     event::observation::{KnownMember, MemberSeen},
     logic::{
         script::Script,
-        status::{Reach, Readings, Status, monitoring, node_report::NodeReport},
+        status::{Reach, Readings, Status, monitoring},
+        status_checks::node_report::NodeReport,
         steps::verify,
         survey::endpoint::Port,
     },

@@ -5,19 +5,18 @@ use std::{
     path::Path,
 };
 
-use super::{
-    Status,
-    mismatch::{Mismatch, Reading, Topic},
-    node_report::NodeReport,
-};
+use super::node_report::NodeReport;
 use crate::{
     cluster::{Address, Digest, Etcd, MemberName, file::flag_name, kubeadm, url::host_of},
     event::observation::MemberSeen,
     logic::{
+        reconcile::merge_difference,
+        record::change::{Difference, Subject},
         script::{
             Script, ScriptBuilder,
             layout::{CERT, CLIENT_CERT, ENV_FILE, ROOT_USER_CERT},
         },
+        status::Status,
         steps::{NodeFiles, backup::schedule::TIMER},
         survey::settings::{KEY_LIST_PREFIX, READ_SETTINGS, parse_key_list},
     },
@@ -67,7 +66,7 @@ impl InstalledFiles {
         }
     }
 
-    fn differences(&self, wanted: &NodeFiles, data_dir: &Path) -> Vec<Reading> {
+    fn differences(&self, wanted: &NodeFiles, data_dir: &Path) -> Vec<Difference> {
         let etcd = &wanted.etcd;
         let renamed =
             etcd.version.and_then(|version| kubeadm::with_renamed_settings(etcd, version));
@@ -76,84 +75,105 @@ impl InstalledFiles {
             all.clear();
         }
         if self.needs_restart && all.is_empty() {
-            all.push(Reading::without_values(Topic::Process));
+            all.push(Difference::new(Subject::Process, None, None));
         }
 
         if let Some(dir) = self.settings.get("ETCD_DATA_DIR")
             && Path::new(dir) != data_dir
         {
-            all.push(Reading::new(Topic::DataDir, Some(dir), Some(data_dir.display())));
+            all.push(difference(Subject::DataDir, Some(dir), Some(data_dir.display())));
         }
         // A missing timer has its own finding.
         let schedule = etcd.backup.as_ref().map(|policy| &policy.schedule);
         if self.schedule.is_some() && self.schedule.as_ref() != schedule {
-            all.push(Reading::new(Topic::Schedule, self.schedule.as_ref(), schedule));
+            let subject = match schedule {
+                Some(_) => Subject::BackupSetting { key: "schedule".to_owned() },
+                None => Subject::BackupTimer,
+            };
+            all.push(difference(subject, self.schedule.as_ref(), schedule));
         }
 
-        let lacks = |path: &str, pem: &str| {
-            self.digests
-                .get(path)
-                .is_some_and(|digest| digest != Digest::of(pem.as_bytes()).as_str())
-        };
-        if wanted.root_user.as_ref().is_some_and(|root| lacks(ROOT_USER_CERT, &root.cert)) {
-            all.push(Reading::without_values(Topic::RootUserCertificate));
-        }
-        if wanted.client.as_ref().is_some_and(|client| lacks(CLIENT_CERT, &client.cert)) {
-            all.push(Reading::without_values(Topic::OperatorCertificate));
+        let certificates = [
+            (
+                Subject::RootUserCertificate,
+                ROOT_USER_CERT,
+                wanted.root_user.as_ref().map(|root| &root.cert),
+            ),
+            (
+                Subject::OperatorCertificate,
+                CLIENT_CERT,
+                wanted.client.as_ref().map(|client| &client.cert),
+            ),
+        ];
+        for (subject, path, pem) in certificates {
+            let in_folder = pem.map(|pem| Digest::of(pem.as_bytes()));
+            if let (Some(on_node), Some(in_folder)) = (self.digests.get(path), in_folder)
+                && on_node != in_folder.as_str()
+            {
+                all.push(difference(subject, Some(on_node), Some(in_folder)));
+            }
         }
         all
     }
 
-    fn other_settings(&self, etcd: &Etcd) -> Vec<Reading> {
+    fn other_settings(&self, etcd: &Etcd) -> Vec<Difference> {
         let Some(listed) = &self.listed else { return Vec::new() };
         let wanted: BTreeMap<_, _> = etcd.variables().collect();
         let keys: BTreeSet<_> = wanted.keys().chain(listed).collect();
-        let readings = keys.into_iter().map(|key| {
-            Reading::new(Topic::Setting(flag_name(key)), self.settings.get(key), wanted.get(key))
+        let pairs = keys.into_iter().map(|key| {
+            let subject = Subject::Setting { flag: flag_name(key) };
+            difference(subject, self.settings.get(key), wanted.get(key))
         });
-        readings.filter(|reading| reading.on_node != reading.in_file).collect()
+        pairs.filter(|pair| pair.old != pair.new).collect()
     }
 }
 
-/// Compares the members that have answered with the files that they should have.
-pub fn mismatches(
+/// Compares the members that have answered with the files that they should have. Each difference
+/// lists its nodes, even if all have it.
+pub(super) fn differences(
     wanted: &BTreeMap<MemberName, NodeFiles>,
     data_dir: &Path,
     status: &Status,
     reports: &BTreeMap<MemberName, NodeReport>,
-) -> Vec<Mismatch> {
-    let mut in_answers = Vec::new();
-    let mut in_files = Vec::new();
+) -> Vec<Difference> {
+    let mut all = Vec::new();
     for seen in status.answers() {
         let own = wanted.get(&seen.node);
-        if let Some(files) = own {
-            in_answers.push((&seen.node, differences_in_answer(files, seen, status)));
-        }
-        // These files are the same for all members, even for one that a newer folder has added.
-        if let Some(files) = own.or_else(|| wanted.values().next())
-            && let Some(report) = reports.get(&seen.node)
-        {
-            in_files.push((&seen.node, report.files.differences(files, data_dir)));
-        }
-    }
-    [Mismatch::group(&in_answers), Mismatch::group(&in_files)].concat()
-}
+        // All but the client address is the same for a member that a newer folder has added.
+        let Some(files) = own.or_else(|| wanted.values().next()) else { continue };
 
-fn differences_in_answer(wanted: &NodeFiles, seen: &MemberSeen, status: &Status) -> Vec<Reading> {
-    let mut all = Vec::new();
-    // Mixed versions have their own finding.
-    if wanted.etcd.version.is_some_and(|version| version != seen.version)
-        && status.answers().all(|other| other.version == seen.version)
-    {
-        all.push(Reading::new(Topic::Version, Some(seen.version), wanted.etcd.version));
-    }
-
-    if let Some(address) = wanted.client_address
-        && let Some(entry) = seen.knows.iter().find(|entry| entry.id == seen.id)
-        && let Some(first) = entry.client_urls.first()
-        && entry.client_urls.iter().all(|url| Address::in_url(url) != Some(address))
-    {
-        all.push(Reading::new(Topic::ClientAddress, host_of(first), Some(address)));
+        let mut on_node = Vec::from_iter(other_version(files, seen, status));
+        on_node.extend(own.and_then(|own| other_client_address(own, seen)));
+        if let Some(report) = reports.get(&seen.node) {
+            on_node.extend(report.files.differences(files, data_dir));
+        }
+        for found in on_node {
+            merge_difference(&mut all, Difference { only_on: vec![seen.node.clone()], ..found });
+        }
     }
     all
+}
+
+/// Mixed versions have their own finding.
+fn other_version(wanted: &NodeFiles, seen: &MemberSeen, status: &Status) -> Option<Difference> {
+    let version = wanted.etcd.version.filter(|version| *version != seen.version)?;
+    let is_uniform = status.answers().all(|other| other.version == seen.version);
+    is_uniform.then(|| difference(Subject::EtcdVersion, Some(seen.version), Some(version)))
+}
+
+fn other_client_address(wanted: &NodeFiles, seen: &MemberSeen) -> Option<Difference> {
+    let address = wanted.client_address?;
+    let urls = &seen.knows.iter().find(|entry| entry.id == seen.id)?.client_urls;
+    let first = urls.first()?;
+    let is_missing = urls.iter().all(|url| Address::in_url(url) != Some(address));
+    is_missing.then(|| difference(Subject::ClientAddress, host_of(first), Some(address)))
+}
+
+fn difference(
+    subject: Subject,
+    on_node: Option<impl ToString>,
+    in_file: Option<impl ToString>,
+) -> Difference {
+    let on_node = on_node.map(|value| value.to_string());
+    Difference::new(subject, on_node, in_file.map(|value| value.to_string()))
 }

@@ -5,13 +5,13 @@ use std::{
     net::{IpAddr, SocketAddr},
 };
 
-use super::Status;
 use crate::{
     cluster::{Cluster, MemberName, firewall::FirewallPolicy},
     event::words::list,
     logic::{
         findings::{Diagnosis, Key, found, values},
         script::{Script, ScriptBuilder},
+        status::Status,
         survey::{
             firewall::READ_FIREWALL,
             firewall_survey::{FirewallSurvey, PRINT_CALLER},
@@ -63,7 +63,7 @@ impl ClientPort {
 
 /// The client ports of the nodes that have answered, and what they are compared with.
 pub struct ClientPorts<'a> {
-    pub nodes: BTreeMap<MemberName, ClientPort>,
+    pub nodes: BTreeMap<&'a MemberName, &'a ClientPort>,
     pub cluster: &'a Cluster,
     pub status: &'a Status,
     pub policy: Option<&'a FirewallPolicy>,
@@ -80,7 +80,7 @@ impl ClientPorts<'_> {
     /// `clients` names the connected applications.
     pub fn closed(&self, clients: &str) -> Vec<Diagnosis> {
         let mut groups: BTreeMap<_, Vec<&MemberName>> = BTreeMap::new();
-        for (node, port) in &self.nodes {
+        for (&node, &port) in &self.nodes {
             if let Some(tool) = &port.filtered_by
                 && let Some(closure) = self.closure(node, port)
             {

@@ -1,0 +1,209 @@
+//! The checks of `status`: they turn the members' answers, the nodes' reports and the cluster's
+//! folder into findings.
+
+pub mod client_port;
+mod drift;
+pub mod installed;
+pub mod members;
+pub mod node_report;
+pub mod records;
+pub mod served;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use itertools::Itertools;
+
+use self::{
+    client_port::ClientPorts, drift::Drift, node_report::NodeReport, records::Records,
+    served::ServedCertificates,
+};
+use crate::{
+    cluster::{Cluster, ClusterId, MemberName, extra_name::ExtraName},
+    event::words::list,
+    logic::{
+        connect::{client_network, client_status::ClientStatus, members_ca::MembersCa},
+        findings::{Diagnosis, FindingId, Fix, Key, found, values},
+        reconcile::{folder_age::FolderAge, unfinished_upgrade},
+        spec::Spec,
+        status::{Health, Status},
+        steps::NodeFiles,
+        survey::endpoint::is_all_plain,
+    },
+};
+
+/// The facts about a cluster and its folder.
+pub struct Observed<'a> {
+    pub spec: &'a Spec,
+    /// Has other members than the cluster file if a newer folder has changed them.
+    pub polled: &'a Cluster,
+    pub node_files: &'a BTreeMap<MemberName, NodeFiles>,
+    pub applications: &'a [ClientStatus],
+    /// `false` for an imported cluster that no run has changed yet.
+    pub is_managed: bool,
+    /// The cluster's ID in `cluster.lock`.
+    pub locked_id: Option<ClusterId>,
+    /// The `extra_names` that the folder's certificates lack.
+    pub missing_names: BTreeSet<ExtraName>,
+    /// The members whose certificate in the folder lacks their address.
+    pub uncertified: BTreeSet<MemberName>,
+    /// A certificate in the folder has to be replaced before anything is installed.
+    pub has_local_fault: bool,
+
+    pub status: &'a Status,
+    /// `None` if no member has answered, or if a local certificate is faulty.
+    pub members_ca: Option<MembersCa>,
+    pub served: &'a ServedCertificates,
+    pub reports: &'a BTreeMap<MemberName, NodeReport>,
+    pub records: Records,
+
+    pub now_unix: i64,
+    pub warning_days: i32,
+}
+
+pub struct Detected {
+    pub findings: Vec<Diagnosis>,
+    pub age: FolderAge,
+}
+
+impl Observed<'_> {
+    pub fn detect(&self) -> Detected {
+        let drift = Drift::new(self);
+        let mut served = self.served.clone();
+        if drift.age == FolderAge::Older && !self.records.folder.is_edited() {
+            served.rule_out_local_renewal();
+        }
+
+        let mut all = self.status.findings();
+        if !self.is_managed {
+            all = all.into_iter().map(before_takeover).collect();
+        }
+        if !self.has_local_fault {
+            all.extend(served.findings(self.now_unix, self.warning_days));
+        }
+        all.extend(self.mixed_versions(drift.age));
+        all.extend(self.full_disks());
+        if self.can_compare_with_folder() {
+            all.extend(members::findings(self));
+            all.extend(self.names_without_certificate());
+        }
+        all.extend(self.outdated_applications());
+        all.extend(client_network::finding(self.spec));
+
+        let (of_newer_rules, lockouts): (Vec<_>, Vec<_>) =
+            self.lockouts().into_iter().partition(|found| {
+                drift.age == FolderAge::Older && found.is(Key::NO_CLIENT_ADMITTED_NOT_APPLIED)
+            });
+        all.extend(lockouts);
+        all.extend(drift.warning());
+
+        let is_reported = all.iter().any(|finding| {
+            finding.is(Key::CERTIFICATE_NOT_INSTALLED_OLDER)
+                || finding.is(Key::CERTIFICATE_NOT_INSTALLED_OLDER_DUE)
+        });
+        let renewed = if is_reported { Vec::new() } else { served.newer_than_folder() };
+        all.extend(drift.note(&renewed, !of_newer_rules.is_empty()));
+        Detected { findings: all, age: drift.age }
+    }
+
+    /// Whether `findings` could change if the folder turned out to be older than the cluster.
+    pub fn depends_on_folder_age<'f>(
+        &self,
+        mut findings: impl Iterator<Item = &'f Diagnosis>,
+    ) -> bool {
+        let ids = [FindingId::OlderFolder, FindingId::DistributionUpgrade];
+        self.has_new_id()
+            || findings.any(|found| {
+                found.fixes().contains(&Fix::Up) || ids.iter().any(|id| found.id() == *id)
+            })
+    }
+
+    /// Whether a connected application depends on the nodes' client ports.
+    pub fn has_clients(applications: &[ClientStatus]) -> bool {
+        applications.iter().any(|application| application.expires_unix.is_some())
+    }
+
+    /// Whether the members have another cluster ID than `cluster.lock`.
+    fn has_new_id(&self) -> bool {
+        self.locked_id.is_some_and(|locked| {
+            self.status.answers().any(|seen| seen.reads && seen.cluster != locked)
+        })
+    }
+
+    /// Not during an outage or a move to a new CA, where that advice would compete with the remedy.
+    fn can_compare_with_folder(&self) -> bool {
+        matches!(self.status.health(), Health::Healthy | Health::Degraded)
+            && self.members_ca.is_some_and(MembersCa::is_applied)
+            && self.is_managed
+    }
+
+    fn mixed_versions(&self, age: FolderAge) -> Option<Diagnosis> {
+        let versions = || self.status.answers().map(|seen| seen.version);
+        let minors = versions().map(|version| version.minor);
+        // The newer folder may have replaced the distribution's package with a release.
+        let newer_release =
+            versions().max().filter(|_| age == FolderAge::Older && minors.unique().count() > 1);
+        unfinished_upgrade(self.spec.etcd.version.or(newer_release), versions())
+    }
+
+    fn full_disks(&self) -> impl Iterator<Item = Diagnosis> {
+        self.reports.iter().filter_map(|(node, report)| report.disk?.warning(self.polled, node))
+    }
+
+    fn names_without_certificate(&self) -> Option<Diagnosis> {
+        let names = self.missing_names.iter().join(", ");
+        (!names.is_empty()).then(|| found(Key::EXTRA_NAMES_MISSING, None, values!(names = names)))
+    }
+
+    fn outdated_applications(&self) -> Vec<Diagnosis> {
+        match self.members_ca {
+            Some(members_ca) => members_ca.findings(self.applications),
+            None => self.applications.iter().filter_map(|client| client.finding(false)).collect(),
+        }
+    }
+
+    /// What keeps the connected applications out, as the nodes see it.
+    fn lockouts(&self) -> Vec<Diagnosis> {
+        let connected = self.applications.iter().filter(|status| status.expires_unix.is_some());
+        let clients: Vec<_> = connected.map(|status| &status.client).collect();
+        if clients.is_empty() {
+            return Vec::new();
+        }
+
+        // The applications' files are for a cluster with TLS.
+        if is_all_plain(self.status.member_list()) {
+            return vec![found(Key::NO_TLS, None, values!()).look()];
+        }
+
+        let ports = ClientPorts {
+            nodes: self.reports.iter().map(|(node, report)| (node, &report.client_port)).collect(),
+            cluster: self.polled,
+            status: self.status,
+            policy: self.spec.firewall.as_ref(),
+        };
+        let mut all = ports.closed(&list(&clients));
+        // If a member's own certificate has expired, its clients are not to blame.
+        if self.served.end_unix().is_some_and(|end| end > self.now_unix) {
+            all.extend(ports.refusals());
+        }
+        all
+    }
+}
+
+/// Replaces a remedy that needs a cluster which quorate manages.
+fn before_takeover(finding: Diagnosis) -> Diagnosis {
+    if finding.is(Key::ALARM_NOSPACE) || finding.is(Key::NEVER_STARTED) {
+        finding.with_remedy_of(Key::REPAIR_FIRST)
+    } else {
+        finding
+    }
+}
+
+/// Replaces a remedy that would change the cluster from an older folder, which `up` refuses.
+pub fn advise_newer_folder(finding: &mut Diagnosis) {
+    let fixes = [finding.fixes(), &finding.conditional_fixes()].concat();
+    if fixes.iter().any(Fix::needs_current_folder) && finding.id() != FindingId::OlderFile {
+        *finding = finding.clone().with_remedy_of(Key::OLDER_FOLDER);
+    }
+}

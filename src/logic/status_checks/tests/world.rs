@@ -1,0 +1,387 @@
+//! A cluster with an operator's folder and a monitoring host's. Its nodes print what real ones do.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Write,
+    path::Path,
+    sync::Arc,
+};
+
+use itertools::Itertools;
+
+use crate::{
+    cluster::{Cluster, ClusterId, Digest, Member, MemberId, MemberName, etcd::variable},
+    event::observation::{KnownMember, MemberSeen},
+    logic::{
+        connect::{client_status::ClientStatus, members_ca::MembersCa},
+        findings::Diagnosis,
+        reconcile::folder_age::{FolderVersion, LastRun},
+        spec::{Application, Spec},
+        status::{MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
+        status_checks::{
+            Observed, members,
+            node_report::NodeReport,
+            records::Records,
+            served::{FolderCopy, ServedCertificate, ServedCertificates},
+        },
+        steps::NodeFiles,
+        survey::records::FileVersion,
+    },
+};
+
+const DAY: i64 = 86_400;
+
+/// The monitoring host's folder.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Folder {
+    /// It is updated after each run.
+    Current,
+    /// It is from the setup, and has missed at least a change of `max-snapshots`.
+    Older,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Login {
+    Sudo,
+    Plain,
+}
+
+#[derive(Clone)]
+pub(super) struct File {
+    pub members: Vec<u8>,
+    pub version: &'static str,
+    pub schedule: &'static str,
+    pub clients: Vec<&'static str>,
+    settings: BTreeMap<&'static str, &'static str>,
+}
+
+impl File {
+    pub(super) fn set(&mut self, flag: &'static str, value: &'static str) {
+        self.settings.insert(flag, value);
+    }
+
+    pub(super) fn unset(&mut self, flag: &str) {
+        self.settings.remove(flag);
+    }
+
+    fn text(&self) -> String {
+        let Self { version, schedule, clients, .. } = self;
+        let members =
+            self.members.iter().map(|n| format!("{{ name = 'n{n}', address = '10.0.0.{n}' }}"));
+        let settings = self.settings.iter().map(|(flag, value)| format!("{flag} = '{value}'"));
+        format!(
+            "version = 1\nname = 'prod'\ntoken = 't'\nssh = {{ user = 'ops' }}\n\
+             tls = {{ ca = 'ca', cert = 'cert', key = 'key' }}\nmembers = [{}]\n\
+             etcd = {{ version = '{version}', settings = {{ {} }} }}\n\
+             backup = {{ schedule = '{schedule}' }}\nfirewall = {{ clients = {clients:?} }}\n",
+            members.format(", "),
+            settings.format(", "),
+        )
+    }
+
+    fn spec(&self) -> Spec {
+        Spec::parse(&self.text(), Path::new("/prod"), None).unwrap()
+    }
+
+    fn digest(&self) -> Digest {
+        Digest::of(self.text().as_bytes())
+    }
+
+    /// The texts whose hashes the nodes keep once a run has replaced them.
+    fn values(&self) -> BTreeSet<String> {
+        let mut values = BTreeSet::from([
+            format!("version={}", self.version),
+            format!("backup schedule={}", self.schedule),
+        ]);
+        let mut add = |name: String, value: Option<String>| {
+            values.insert(value.map_or_else(|| name.clone(), |value| format!("{name}={value}")));
+        };
+        for flag in ["auto-compaction-retention", "max-snapshots", "max-wals", "snapshot-count"] {
+            add(format!("setting {flag}"), self.settings.get(flag).map(ToString::to_string));
+        }
+        for n in 1..=5 {
+            add(format!("member {}", peer_url(n)), self.members.contains(&n).then(|| peer_url(n)));
+        }
+        for client in ["10.0.1.1", "10.0.1.2"] {
+            add(
+                format!("client {client}"),
+                self.clients.contains(&client).then(|| client.to_owned()),
+            );
+        }
+        values
+    }
+}
+
+#[derive(Clone)]
+pub(super) struct Node {
+    /// The file with which a run has last changed the node.
+    applied: File,
+    /// The settings file, with any edits.
+    settings: BTreeMap<&'static str, &'static str>,
+    /// The firewall's lines about clients.
+    rules: String,
+    is_up: bool,
+    pub needs_restart: bool,
+    pub free_kib: u64,
+}
+
+impl Node {
+    fn new(file: &File) -> Self {
+        let rule = |client| format!("firewall rule ufw {client} 2379\n{}", filter(client));
+        Self {
+            applied: file.clone(),
+            settings: file.settings.clone(),
+            rules: file.clients.iter().copied().map(rule).collect(),
+            is_up: true,
+            needs_restart: false,
+            free_kib: 15_000_000,
+        }
+    }
+
+    fn setting_lines(&self) -> String {
+        let line = |(flag, value): (&&str, &&str)| format!("setting {}={value}\n", variable(flag));
+        let own: String = self.settings.iter().map(line).collect();
+        format!("setting ETCD_DATA_DIR=/var/lib/etcd\n{own}schedule {}\n", self.applied.schedule)
+    }
+
+    /// The output of [`NodeReport::script`].
+    fn report(&self, login: Login) -> String {
+        let listed = self.applied.settings.keys().map(|flag| variable(flag)).join(" ");
+        let mut text = format!("disk 5000000 {}\nlisted  {listed}\n", self.free_kib);
+        text += &self.setting_lines();
+        text += "caller 10.0.2.1\nfiltered-by ufw\n";
+        if login == Login::Sudo {
+            text += if self.needs_restart { "needs-restart\n" } else { "" };
+            write!(text, "root\nfirewall tool ufw\nfirewall place ufw\n{}", self.rules).unwrap();
+        }
+        text
+    }
+}
+
+pub(super) struct World {
+    folder: Folder,
+    /// The operator's file, and the serial of its last run.
+    file: File,
+    serial: u64,
+    /// The monitoring host's file, and the one that its lock was written for.
+    copy: File,
+    locked: (u64, File),
+    /// The serial of the run that has replaced each value.
+    replaced: BTreeMap<String, u64>,
+    /// The entries of the member list.
+    nodes: BTreeMap<u8, Node>,
+    certificates: FolderCopy,
+    pub days_left: i64,
+    /// Of a quota of 1000.
+    pub db_bytes: u64,
+}
+
+impl World {
+    /// Three members behind ufw, which admits only them and Patroni.
+    pub(super) fn new(folder: Folder) -> Self {
+        let file = File {
+            members: vec![1, 2, 3],
+            version: "3.5.37",
+            schedule: "daily",
+            clients: vec!["10.0.1.1"],
+            settings: [("auto-compaction-retention", "1h"), ("max-wals", "7")].into(),
+        };
+        let mut world = Self {
+            folder,
+            nodes: file.members.iter().map(|n| (*n, Node::new(&file))).collect(),
+            serial: 0,
+            copy: file.clone(),
+            locked: (0, file.clone()),
+            file,
+            replaced: BTreeMap::new(),
+            certificates: FolderCopy::Same,
+            days_left: 300,
+            db_bytes: 20,
+        };
+        world.run(|file| file.set("max-snapshots", "6"));
+        world
+    }
+
+    /// The operator edits the file, and runs `up`.
+    pub(super) fn run(&mut self, edit: impl FnOnce(&mut File)) {
+        let old = self.file.values();
+        edit(&mut self.file);
+        self.serial += 1;
+        self.replaced
+            .extend((&old - &self.file.values()).into_iter().map(|value| (value, self.serial)));
+        self.nodes = self.file.members.iter().map(|n| (*n, Node::new(&self.file))).collect();
+        if self.folder == Folder::Current {
+            self.copy = self.file.clone();
+            self.locked = (self.serial, self.file.clone());
+        }
+    }
+
+    /// The monitoring host gets the operator's folder with an edit that no run has applied.
+    pub(super) fn leave_unapplied(&mut self, flag: &'static str, value: &'static str) {
+        self.locked = (self.serial, self.file.clone());
+        self.copy = self.file.clone();
+        self.copy.set(flag, value);
+    }
+
+    pub(super) fn node(&mut self, n: u8) -> &mut Node {
+        self.nodes.get_mut(&n).unwrap()
+    }
+
+    pub(super) fn edit(&mut self, nodes: &[u8], flag: &'static str, value: &'static str) {
+        for n in nodes {
+            self.node(*n).settings.insert(flag, value);
+        }
+    }
+
+    pub(super) fn stop(&mut self, nodes: &[u8]) {
+        for n in nodes {
+            self.node(*n).is_up = false;
+        }
+    }
+
+    pub(super) fn remove(&mut self, nodes: &[u8]) {
+        self.nodes.retain(|n, _| !nodes.contains(n));
+    }
+
+    /// The new member gets a copy of the others' files.
+    pub(super) fn add(&mut self, n: u8) {
+        self.nodes.insert(n, Node::new(&self.file));
+    }
+
+    /// Deletes quorate's rules for clients, and admits `source` instead, unless that is empty.
+    pub(super) fn replace_rules(&mut self, source: &str) {
+        for node in self.nodes.values_mut() {
+            node.rules = if source.is_empty() { String::new() } else { filter(source) };
+        }
+    }
+
+    pub(super) fn renew_elsewhere(&mut self) {
+        self.certificates = FolderCopy::Older;
+    }
+
+    /// The poll and the findings of `status` on the monitoring host.
+    pub(super) fn status(&self, login: Login) -> (Status, Vec<Diagnosis>) {
+        let spec = self.copy.spec();
+        let (polled, status) = self.poll(&spec.cluster, login);
+        let files = NodeFiles::placeholder("key".into(), Arc::clone(&spec.etcd));
+        let in_file = spec.cluster.members.iter();
+        let polled_nodes = self.nodes.iter().filter(|(n, _)| polled.member(&name(**n)).is_some());
+        let reports = polled_nodes
+            .map(|(n, node)| (name(*n), NodeReport::parse(&name(*n), &node.report(login))));
+        let served = status.answers().map(|seen| ServedCertificate {
+            member: seen.node.clone(),
+            end_unix: self.days_left * DAY,
+            ca_end_unix: Some(3000 * DAY),
+            folder: self.certificates,
+            local_end_unix: Some(self.days_left * DAY),
+        });
+
+        let observed = Observed {
+            spec: &spec,
+            polled: &polled,
+            node_files: &in_file.map(|member| (member.name.clone(), files.clone())).collect(),
+            applications: &[ClientStatus::up_to_date(Application::Patroni)],
+            is_managed: true,
+            locked_id: Some(ClusterId(1)),
+            missing_names: BTreeSet::new(),
+            uncertified: BTreeSet::new(),
+            has_local_fault: false,
+            status: &status,
+            members_ca: Some(MembersCa::Current),
+            served: &ServedCertificates(served.collect()),
+            reports: &reports.collect(),
+            records: self.records(&polled, login),
+            now_unix: 0,
+            warning_days: 30,
+        };
+        let findings = observed.detect().findings;
+        (status, findings)
+    }
+
+    /// The cluster that is polled in the end, and its answers.
+    fn poll(&self, in_file: &Cluster, login: Login) -> (Cluster, Status) {
+        let outside = self.nodes.keys().filter(|n| !self.copy.members.contains(n));
+        let numbers: Vec<u8> = self.copy.members.iter().chain(outside).copied().collect();
+        let member = |n: &u8| Member {
+            name: name(*n),
+            address: format!("10.0.0.{n}").parse().unwrap(),
+            ..in_file.members[0].clone()
+        };
+        let asked: Vec<_> = numbers.iter().map(member).collect();
+        let mut status = Status { members: numbers.iter().map(|n| self.answer(*n)).collect() };
+
+        let locked: Vec<_> = self.locked.1.members.iter().copied().map(entry).collect();
+        let mut polled = in_file.clone();
+        if let Some(listed) = members::changed_list(&in_file.members, &locked, &asked, &status) {
+            polled.members =
+                members::expected(&in_file.members, &listed, &self.records(in_file, login));
+            members::arrange(&mut status, &asked, &polled.members);
+        }
+        (polled, status)
+    }
+
+    fn answer(&self, n: u8) -> MemberStatus {
+        let up = self.nodes.values().filter(|node| node.is_up).count();
+        let seen = self.nodes.get(&n).filter(|node| node.is_up).map(|node| MemberSeen {
+            node: name(n),
+            cluster: ClusterId(1),
+            id: MemberId(n.into()),
+            leader: self.nodes.keys().next().map(|first| MemberId((*first).into())),
+            term: 2,
+            version: node.applied.version.parse().unwrap(),
+            db_bytes: self.db_bytes,
+            reads: up > self.nodes.len() / 2,
+            took_us: 0,
+            knows: self.nodes.keys().copied().map(entry).collect(),
+            errors: Vec::new(),
+        });
+        MemberStatus {
+            name: name(n).to_string(),
+            address: format!("10.0.0.{n}").parse().unwrap(),
+            response: seen.ok_or_else(|| NoAnswer::new(NoAnswerKind::NotListening, "refused")),
+            quota_bytes: Some(1000),
+            cause: None,
+            readings: Readings::default(),
+            reach: Reach::Firewalled,
+        }
+    }
+
+    /// The records of the nodes that are in `cluster`, and in the member list.
+    fn records(&self, cluster: &Cluster, login: Login) -> Records {
+        let (serial, locked) = &self.locked;
+        let file = FileVersion { serial: *serial, digest: locked.digest() };
+        let last_run = LastRun::Recorded { file, is_finished: true };
+        let folder = FolderVersion { digest: self.copy.digest(), last_run };
+
+        let hash = |(value, serial): (&String, &u64)| {
+            format!("{serial}:{}", Digest::of(value.as_bytes()).short())
+        };
+        let replaced = self.replaced.iter().map(hash).join(" ");
+        let output = format!("{} {}\n{replaced}\n", self.serial, self.file.digest());
+        let nodes = self.nodes.keys().filter(|n| cluster.member(&name(**n)).is_some()).count();
+        let read = if login == Login::Sudo { nodes } else { 0 };
+        Records::new(folder, &vec![output; read], nodes)
+    }
+}
+
+fn name(n: u8) -> MemberName {
+    format!("n{n}").parse().unwrap()
+}
+
+fn peer_url(n: u8) -> String {
+    format!("https://10.0.0.{n}:2380")
+}
+
+fn entry(n: u8) -> KnownMember {
+    KnownMember {
+        id: MemberId(n.into()),
+        name: name(n).to_string(),
+        peer_urls: vec![peer_url(n)],
+        client_urls: vec![format!("https://10.0.0.{n}:2379")],
+        learner: false,
+    }
+}
+
+fn filter(source: &str) -> String {
+    format!("firewall filter ufw 9 allow {source} 2379\n")
+}
