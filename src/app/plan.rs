@@ -16,7 +16,7 @@ use crate::{
     cluster::{ClusterName, Member, MemberName, Release},
     event::Intent,
     logic::{
-        findings::{Diagnosis, Key, found, values},
+        findings::{Diagnosis, Findings, Key, found, values},
         plan::Rules,
         reconcile::{Assessment, Inputs},
         render::{
@@ -120,14 +120,14 @@ impl PlanFiles {
         &self,
         loaded: &LoadedCluster,
         surveys: BTreeMap<MemberName, SurveyedNode>,
-    ) -> Vec<Diagnosis> {
+    ) -> Findings {
         let (Some(vault), Ok(config)) = (self.vault.clone(), run_config(loaded, Intent::Up)) else {
-            return Vec::new();
+            return Findings::default();
         };
         let config = RunConfig { vault, ..config };
         let (_, findings) =
             evaluate::before_run(&config, &evaluate::Overview::new(&config, surveys));
-        for_cluster(findings, &config.argument)
+        findings.for_cluster(&config.argument)
     }
 }
 

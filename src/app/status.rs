@@ -21,7 +21,7 @@ use crate::{
     event::words::list,
     logic::{
         connect::{Client, client_status::ClientStatus, members_ca::MembersCa},
-        findings::{Diagnosis, FindingId, Key, Tag, found, merge, values},
+        findings::{Diagnosis, FindingId, Key, Occasion, decide, found, values},
         reconcile::{KnownCluster, tls_move_finding, unfinished_restore},
         status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Obstacle, Reach, Readings, Status},
         status_checks::{node_report::NodeReport, served::ServedCertificates},
@@ -77,7 +77,7 @@ impl StatusReport {
 
     /// The findings that count for the exit code.
     pub(crate) fn problems(&self) -> impl Iterator<Item = &Diagnosis> {
-        self.findings().filter(|finding| !finding.has_tag(Tag::Informational))
+        self.findings().filter(|finding| !finding.is_note())
     }
 
     /// Whether the members are stopped for an exam.
@@ -219,8 +219,9 @@ fn query_with_warning_days(
         now_unix,
         warning_days,
     };
-    let mut warnings = merge(evidence.findings(member_warnings, &mut backups));
-    backups.warnings = merge(backups.warnings);
+    let mut warnings =
+        decide(evidence.findings(member_warnings, &mut backups), Occasion::Status).to_vec();
+    backups.warnings = decide(backups.warnings, Occasion::Status).to_vec();
     if depth >= Depth::Verdict {
         warnings.extend(evidence.blind_spots(&backups));
     }

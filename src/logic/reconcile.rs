@@ -42,7 +42,7 @@ pub use self::{
     approval::Approval,
     describe::{costs, deferred, describe, summary},
     divergence::outvoted,
-    findings::{findings, reason, unlisted_member},
+    findings::{blocker_to_report, findings, occasion, reason, unlisted_member},
     observe::addresses_to_query,
     obstacle::clause as takeover_obstacle,
     preflight::{findings as preflight, ignored_settings, unmanageable},

@@ -36,11 +36,11 @@ use self::{
 use crate::{
     cluster::{EtcdVersion, MemberName},
     event::{
-        Ended, Finding, Intent, Observation, RunEvent, RunStarted, RunState, Severity, Step,
-        StepOutcome, TaskId, TaskPlan, drill::Drilled, observation::NodeSeen, state::TaskState,
+        Ended, Finding, Intent, Observation, RunEvent, RunStarted, RunState, Step, StepOutcome,
+        TaskId, TaskPlan, drill::Drilled, observation::NodeSeen, state::TaskState,
     },
     logic::{
-        findings::{Diagnosis, FindingId, Fix, Key, Tag, UNKNOWN_CLUSTER, has_tag},
+        findings::{Diagnosis, FindingId, Fix, Key, Progress, Tag, UNKNOWN_CLUSTER, resolve},
         machine_kind::MachineKind,
         record::{
             Detail, Record, exercise::ExerciseEvent, release_note::ReleaseNote,
@@ -249,7 +249,7 @@ impl RunView {
             RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well }
                 if self.has_intent(Intent::Up) =>
             {
-                self.state.findings.retain(|finding| !has_tag(&finding.id, Tag::ResolvedByUp));
+                resolve(&mut self.state.findings, Progress::Applied);
             }
             _ => {}
         }
@@ -261,11 +261,8 @@ impl RunView {
         let continues_lab = self.course.is_some() && self.has_no_cluster();
         self.was_running = surveys.any(NodeSeen::runs) && !continues_lab && !self.starts_over();
 
-        // The plan makes the node join, so a warning that it is not a member is noise.
         if !self.changes.is_empty() {
-            self.state
-                .findings
-                .retain(|f| f.id != FindingId::NotAMember || f.severity == Severity::Stop);
+            resolve(&mut self.state.findings, Progress::Planned);
         }
     }
 

@@ -24,7 +24,7 @@ use crate::{
     event::words::list,
     logic::{
         connect::{client_network, client_status::ClientStatus, members_ca::MembersCa},
-        findings::{Diagnosis, FindingId, Fix, Key, found, values},
+        findings::{Diagnosis, FindingId, Fix, Key, found, values, warning},
         reconcile::{folder_age::FolderAge, unfinished_upgrade},
         spec::Spec,
         status::{Health, Status},
@@ -173,7 +173,7 @@ impl Observed<'_> {
 
         // The applications' files are for a cluster with TLS.
         if is_all_plain(self.status.member_list()) {
-            return vec![found(Key::NO_TLS, None, values!()).look()];
+            return vec![warning(Key::NO_TLS, None, values!())];
         }
 
         let ports = ClientPorts {

@@ -7,7 +7,7 @@ use quorate::{
     app::edits::{ClusterFile, EditJob, EditReport},
     event::{Ended, Finding, Observation, RunEvent, Severity},
     logic::{
-        findings::{Key, found, values},
+        findings::{Key, found, values, warning},
         record::{Detail, Entry, Record, change::PlannedChange},
         spec::Spec,
         steps::Operation,
@@ -560,7 +560,7 @@ fn the_plan_to_add_a_member_does_not_warn_that_it_is_missing() {
                 .run
                 .state
                 .findings
-                .push(found(Key::NOT_A_MEMBER, Some(&node), values!()).look().finding());
+                .push(warning(Key::NOT_A_MEMBER, Some(&node), values!()).finding());
         }
         update(&mut model, Msg::Run(Box::new(record)));
         if is_ready {

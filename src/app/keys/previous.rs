@@ -11,7 +11,7 @@ use crate::{
     cluster::{Digest, Secret},
     logic::{
         connect::Expiry,
-        findings::{Diagnosis, Key, found, values},
+        findings::{Diagnosis, Key, values, warning},
     },
     pki::{Bundle, files, inspect::SOON, pem, trust},
     runtime::{
@@ -56,7 +56,7 @@ pub(crate) fn fall_back(loaded: &mut LoadedCluster) -> Option<Diagnosis> {
 
     let expiry = Expiry { end_unix: ends.into_iter().min()?, now_unix };
     let key = if expiry.is_within(SOON) { Key::KEY_MISSING_SOON } else { Key::KEY_OUTDATED };
-    Some(found(key, None, values!(expiry = expiry)).look().for_cluster(&loaded.argument()))
+    Some(warning(key, None, values!(expiry = expiry)).for_cluster(&loaded.argument()))
 }
 
 fn copy_path(pair: &LocalPair) -> io::Result<PathBuf> {

@@ -26,7 +26,7 @@ use crate::{
     },
     cluster::{Cluster, Identity, Release, url_login},
     logic::{
-        findings::{Diagnosis, Key, found, values},
+        findings::{Diagnosis, Findings, Key, found, values},
         render::{
             plan_text::{Basis, PlanText},
             puppet::MIRROR_LOGIN_FILE,
@@ -177,7 +177,7 @@ fn print_manifest(loaded: &LoadedCluster, args: &PlanArgs) -> Result<Exit> {
 }
 
 /// Prints the preflight findings, and returns [`Exit::Refused`] if any would stop `up`.
-fn report_preflight(findings: &[Diagnosis]) -> Result<Exit> {
+fn report_preflight(findings: &Findings) -> Result<Exit> {
     for line in finding_lines(findings) {
         writeln!(stream::stderr(), "{line}")?;
     }

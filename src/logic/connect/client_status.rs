@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, net::SocketAddr};
 
 use super::{Client, Connection};
-use crate::logic::findings::{Diagnosis, FindingId, Has, Key, Values, found, placeholder, values};
+use crate::logic::findings::{Diagnosis, Has, Key, Values, found, placeholder, values};
 
 /// What the cluster file requires of a client. An empty set is unknown, and requires nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -198,16 +198,6 @@ impl ClientStatus {
             _ => return None,
         };
         Some(found(key, None, self.finding_values()).for_cluster(&self.cluster))
-    }
-
-    /// Whether `diagnosis` is one of [`Self::finding`] or [`Self::cost`].
-    pub fn is_client_finding(diagnosis: &Diagnosis) -> bool {
-        let ids = [
-            FindingId::ApplicationLockedOut,
-            FindingId::ApplicationOutOfDate,
-            FindingId::ClosesWayIn,
-        ];
-        ids.into_iter().any(|id| diagnosis.id() == id)
     }
 
     fn finding_values(

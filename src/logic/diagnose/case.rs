@@ -24,7 +24,7 @@ use crate::{
         words::list,
     },
     logic::{
-        findings::{Diagnosis, FindingId, Key, Variant, found, values},
+        findings::{Detected, Diagnosis, FindingId, Key, Source, Variant, found, values},
         plan::{ChangeKind, Plan},
         run_view::RunView,
         script::task_name,
@@ -101,9 +101,8 @@ fn failed_to_start(node: &NodeState) -> bool {
 }
 
 impl<'a> Case<'a> {
-    /// Returns the causes of the run's failures, followed by those of the `verdict`'s findings that
-    /// they do not explain.
-    pub fn explain(self, verdict: Vec<Diagnosis>) -> Vec<Diagnosis> {
+    /// Returns the causes of the run's failures, followed by the deferred findings and the `verdict`'s.
+    pub fn detect(self, verdict: Vec<Diagnosis>) -> Vec<Detected> {
         let mut causes: Vec<_> = self.wrong_certificates().into_iter().collect();
         let mut waiting = Vec::new();
 
@@ -133,37 +132,19 @@ impl<'a> Case<'a> {
             causes = waiting;
         }
 
-        let others = self.without_consequences(others, !causes.is_empty());
-        let unrelated = self.merge_deferred(&mut causes);
-        let earlier = self.state.diagnoses();
-        causes.retain(|cause| !earlier.iter().any(|reported| cause.repeats(reported)));
-        causes.into_iter().chain(unrelated).chain(others).collect()
+        let (edited, blocked): (Vec<_>, Vec<_>) =
+            self.deferred.iter().cloned().partition(|finding| finding.is(Key::FILE_IN_THE_WAY));
+        comparison::advise_moving_edits_aside(&mut causes, &edited);
+
+        let mut all = Source::Evidence.of(causes);
+        all.extend(Source::Deferred.of(blocked.into_iter().chain(edited)));
+        all.extend(others.into_iter().map(|finding| self.with_log_evidence(finding).into()));
+        all
     }
 
-    fn without_consequences(self, mut found: Vec<Diagnosis>, has_cause: bool) -> Vec<Diagnosis> {
-        let earlier = self.state.diagnoses();
-        let all = || earlier.iter().chain(&found);
-        let nodes_with = |ids: &[FindingId]| -> Vec<_> {
-            let matching = all().filter(|f| ids.iter().any(|id| f.id() == *id));
-            matching.map(|f| f.node.clone()).collect()
-        };
-        let refused = nodes_with(&[FindingId::ForeignEtcd]);
-        let foreign = nodes_with(&[FindingId::ForeignEtcd, FindingId::OtherCluster]);
-        let misaddressed = nodes_with(&network::WRONG_ADDRESS_IDS);
-        let explains_election = has_cause || !foreign.is_empty();
-        let lacks_quorum = !nodes_with(&[FindingId::NoRead]).is_empty();
-
-        found.retain(|finding| match FindingId::parse(finding.id()) {
-            Some(FindingId::NoAnswer) => {
-                finding.node.as_ref().is_none_or(|node| self.failure(node).is_none())
-            }
-            Some(FindingId::NoRead) => !has_cause && !misaddressed.contains(&finding.node),
-            Some(FindingId::NoLeader) => !explains_election && !lacks_quorum,
-            Some(FindingId::OtherCluster) => !refused.contains(&finding.node),
-            Some(FindingId::OtherMembers) => !foreign.contains(&finding.node),
-            _ => true,
-        });
-        found.into_iter().map(|finding| self.with_log_evidence(finding)).collect()
+    /// The nodes that cannot connect to one of their peers.
+    pub fn cut_off(self) -> Vec<MemberName> {
+        self.broken_pairs().into_iter().map(|(from, _)| from.name.clone()).collect()
     }
 
     /// Adds the node's differences and a line of its log to a failed read or a restart loop.
@@ -211,7 +192,7 @@ impl<'a> Case<'a> {
             return None;
         }
         let finding = found(Key::CONNECTION_LOST, Some(&node.plan.name), values!());
-        Some(Diagnosis { evidence: vec![reason.clone()], ..finding })
+        Some(finding.with_evidence(vec![reason.clone()]))
     }
 
     /// Quotes the error of a failed task that has no finding yet.
@@ -233,7 +214,7 @@ impl<'a> Case<'a> {
         let last = lines.iter().skip(lines.len().saturating_sub(MAX_QUOTED_LINES));
         let finding =
             found(Key::TASK_FAILED, Some(&node.plan.name), values!(task = title, error = error));
-        Some(Diagnosis { evidence: last.map(|line| excerpt(line)).collect(), ..finding })
+        Some(finding.with_evidence(last.map(|line| excerpt(line)).collect()))
     }
 
     fn has_quorum(self) -> bool {

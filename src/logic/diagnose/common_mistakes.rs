@@ -8,7 +8,7 @@ use itertools::Itertools;
 use super::LAST_START_LOG;
 use crate::{
     cluster::{Address, Cluster, Member},
-    event::{Severity, Step},
+    event::Step,
     logic::{
         findings::{self, Diagnosis, FindingId, Has, Key, Values, Wording, placeholder, values},
         script::{Script, layout::KEY},
@@ -43,18 +43,20 @@ pub fn find(
 
     let waiting_finding = start_log.iter().find_map(|line| check_waiting(member, line));
     let lines: Vec<_> = probes.iter().chain(start_log).map(String::as_str).collect();
-    let logged = findings::journal(&member.name, &lines).into_iter();
-    // Warnings about unreachable peers are expected while the member waits for them to start.
-    found.extend(logged.filter(|f| waiting_finding.is_none() || f.severity == Severity::Stop));
-
-    // Once a learner is up, quorate's status polls reach its peer port and are refused, which etcd
-    // logs as a certificate mismatch. So that counts only while the member is still starting.
-    found.retain(|f| waiting_finding.is_some() || f.id() != FindingId::SanDnsMismatch);
-    // Until etcd has tried to start, a key that it cannot read is only a task that is still open.
-    // The log of a failed start also outlasts the correction.
-    if start_log.is_empty() || start_log.iter().any(|line| line == KEY_IS_READABLE) {
-        found.retain(|f| f.id() != FindingId::KeyNotReadable);
-    }
+    let is_waiting = waiting_finding.is_some();
+    let is_evidence = |logged: &Diagnosis| match FindingId::parse(logged.id()) {
+        // Once a learner is up, quorate's status polls reach its peer port and are refused, which
+        // etcd logs as a certificate mismatch. So that counts only while the member is starting.
+        Some(FindingId::SanDnsMismatch) => is_waiting,
+        // Until etcd has tried to start, a key that it cannot read is only a task that is still
+        // open. The log of a failed start also outlasts the correction.
+        Some(FindingId::KeyNotReadable) => {
+            !start_log.is_empty() && start_log.iter().all(|line| line != KEY_IS_READABLE)
+        }
+        // Warnings about unreachable peers are expected while the member waits for them to start.
+        _ => !is_waiting || logged.is_blocker(),
+    };
+    found.extend(findings::journal(&member.name, &lines).into_iter().filter(is_evidence));
     found.extend(waiting_finding);
 
     found.into_iter().unique_by(|finding| finding.id().to_owned()).collect()
@@ -153,7 +155,7 @@ fn has_port(url: &str) -> bool {
 
 fn finding<V>(key: Key<V>, member: &Member, values: Values<V>, line: &str) -> Diagnosis {
     let evidence = vec![line.chars().take(300).collect()];
-    Diagnosis { evidence, ..findings::found(key, Some(&member.name), values) }
+    findings::found(key, Some(&member.name), values).with_evidence(evidence)
 }
 
 #[cfg(test)]

@@ -32,5 +32,5 @@ pub fn announced_failure(node: &MemberName, lines: &[String]) -> Option<Diagnosi
     let (key, reason) = lines.iter().find_map(|line| {
         prefixes.iter().find_map(|(prefix, key)| Some((*key, line.strip_prefix(prefix)?)))
     })?;
-    Some(Diagnosis { evidence: vec![message(reason)], ..found(key, Some(node), values!()) })
+    Some(found(key, Some(node), values!()).with_evidence(vec![message(reason)]))
 }

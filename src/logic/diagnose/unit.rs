@@ -106,9 +106,8 @@ pub(super) fn diagnose(
     has_quorum: bool,
     report: impl Fn(Symptom) -> Diagnosis,
 ) -> Diagnosis {
-    let quoting = |line: Option<String>, symptom: Symptom| Diagnosis {
-        evidence: line.into_iter().collect(),
-        ..report(symptom)
+    let quoting = |line: Option<String>, symptom: Symptom| {
+        report(symptom).with_evidence(line.into_iter().collect())
     };
     match evidence.state() {
         UnitState::Unknown => report(Symptom::Unknown),
@@ -137,13 +136,13 @@ fn cause_of_failure(
         // etcd logs the same error whether all its data is gone, or only the write-ahead log.
         Some(logged) if logged.id() == FindingId::MemberWasWiped && evidence.lacks_log => {
             let damaged = found(Key::DAMAGED_DATA, Some(name), values!());
-            Some(Diagnosis { evidence: logged.evidence, ..damaged })
+            Some(damaged.with_evidence(logged.evidence))
         }
         // A full disk can also keep etcd's error out of the journal.
-        None if evidence.has_full_disk => Some(Diagnosis {
-            evidence: line.into_iter().map(str::to_owned).collect(),
-            ..found(Key::DATA_DISK_FULL, Some(name), values!())
-        }),
+        None if evidence.has_full_disk => Some(
+            found(Key::DATA_DISK_FULL, Some(name), values!())
+                .with_evidence(line.into_iter().map(str::to_owned).collect()),
+        ),
         logged => logged,
     }
 }

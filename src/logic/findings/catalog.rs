@@ -54,6 +54,10 @@ pub struct Explanation {
     #[serde(default)]
     conditional_fixes: Vec<FixKind>,
     #[serde(default)]
+    explains: Vec<Inhibition>,
+    /// `None` stands for all commands but `reset`.
+    applies_to: Option<Vec<Command>>,
+    #[serde(default)]
     report: Overrides,
     #[serde(default)]
     variants: BTreeMap<String, Overrides>,
@@ -74,9 +78,49 @@ struct Overrides {
     fixes: Option<Vec<FixKind>>,
     #[serde(default)]
     conditional_fixes: Vec<FixKind>,
+    #[serde(default)]
+    explains: Vec<Inhibition>,
     /// Only `build/findings.rs` reads it.
     #[serde(default)]
     combines: bool,
+}
+
+/// Says that a finding explains others, like an inhibition rule of Alertmanager.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Inhibition {
+    /// Keys, each of which includes its variants.
+    pub(super) findings: Vec<String>,
+    pub(super) on: Scope,
+    pub(super) during: Vec<Stage>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Scope {
+    /// Both findings are about the same node.
+    Node,
+    Cluster,
+}
+
+/// The occasions that the catalog has rules for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Stage {
+    Preflight,
+    Verdict,
+    Status,
+    StatusInRun,
+}
+
+/// The commands that a finding can apply to. `Up` stands for all that change a cluster, but `reset`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Command {
+    Up,
+    Check,
+    Status,
+    Reset,
 }
 
 /// What a finding means for the program's decisions, whatever its wording.
@@ -91,7 +135,7 @@ pub enum Tag {
     Cost,
     /// Says why a member is down, so the diagnosis looks no further.
     ExplainsOutage,
-    /// Does not change the exit code.
+    /// Makes a warning a note, which does not change the exit code.
     Informational,
     /// About a file on this computer, so the node's differences are irrelevant.
     Local,
@@ -232,6 +276,19 @@ fn entry(id: &str) -> Option<&'static Explanation> {
 /// Whether the entry `id` has the tag. An ID from a newer version has none.
 pub fn has_tag(id: &str, tag: Tag) -> bool {
     entry(id).is_some_and(|entry| entry.tags.contains(&tag))
+}
+
+pub(super) fn applies_to(id: &str, command: Command) -> bool {
+    let listed = entry(id).and_then(|entry| entry.applies_to.as_ref());
+    listed.map_or(command != Command::Reset, |commands| commands.contains(&command))
+}
+
+/// The rules of the entry and of the variants that `key` names.
+pub(super) fn explained_by(key: &str) -> impl Iterator<Item = &'static Inhibition> {
+    let entry = key.split('/').next().and_then(entry);
+    let variants = key.split('/').skip(1).filter_map(move |name| entry?.variants.get(name));
+    let of_variants = variants.flat_map(|variant| &variant.explains);
+    entry.into_iter().flat_map(|entry| &entry.explains).chain(of_variants)
 }
 
 /// Resolves a key of [`found`](super::found). Without `is_report`, the entry's general messages
@@ -396,6 +453,16 @@ pub(crate) mod tests {
                 let (id, variant) = lookup(lender, true).unwrap().remedy_owner;
                 let owner = variant.map_or_else(|| id.to_owned(), |name| format!("{id}/{name}"));
                 assert_eq!(&owner, lender, "{}", entry.id);
+            }
+        }
+    }
+
+    #[test]
+    fn a_finding_explains_only_keys_of_the_catalog() {
+        assert!(entries().all(|entry| entry.report.explains.is_empty()));
+        for key in every_key() {
+            for explained in explained_by(&key).flat_map(|rule| &rule.findings) {
+                assert!(lookup(explained, true).is_some(), "{key} explains {explained}");
             }
         }
     }

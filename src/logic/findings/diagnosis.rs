@@ -32,7 +32,7 @@ pub struct Diagnosis {
     pub key: String,
     /// `None` if the whole cluster is affected.
     pub node: Option<MemberName>,
-    pub severity: Severity,
+    pub(super) severity: Severity,
     /// The values of the entry's `{placeholders}`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub values: Vec<(String, String)>,
@@ -61,6 +61,16 @@ pub struct Diagnosis {
     pub wording: Wording,
 }
 
+/// How severe a finding is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Level {
+    /// Changes no exit code.
+    Note,
+    Warning,
+    /// Stops a run.
+    Blocker,
+}
+
 /// How a failed node differs from the healthy ones.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lead {
@@ -84,6 +94,16 @@ pub enum Wording {
 /// Diagnoses the problem `key`, with a value for each of its `{placeholders}`.
 pub fn found<V>(key: Key<V>, node: Option<&MemberName>, values: Values<V>) -> Diagnosis {
     Diagnosis::new(key.as_str(), node, values.into_pairs(), Wording::Report)
+}
+
+/// Like [`found`], but never a blocker, whatever the catalog says.
+pub fn warning<V>(key: Key<V>, node: Option<&MemberName>, values: Values<V>) -> Diagnosis {
+    Diagnosis { severity: Severity::Look, ..found(key, node, values) }
+}
+
+/// Like [`found`], but a blocker, whatever the catalog says.
+pub fn blocker<V>(key: Key<V>, node: Option<&MemberName>, values: Values<V>) -> Diagnosis {
+    Diagnosis { severity: Severity::Stop, ..found(key, node, values) }
 }
 
 impl Diagnosis {
@@ -112,6 +132,12 @@ impl Diagnosis {
         }
     }
 
+    /// The diagnosis of a `finding` from a log that has none.
+    pub fn logged(finding: &Finding, key: &str, values: Vec<(String, String)>) -> Self {
+        let diagnosis = Self::new(key, finding.node.as_ref(), values, Wording::Report);
+        Self { severity: finding.severity, ..diagnosis }
+    }
+
     /// The catalog ID, as `quorate explain` takes it.
     pub fn id(&self) -> &str {
         self.key.split_once('/').map_or(&self.key, |(id, _)| id)
@@ -119,12 +145,32 @@ impl Diagnosis {
 
     /// Whether this diagnosis has `key`, or a variant of it.
     pub fn is(&self, key: Key) -> bool {
-        let rest = self.key.strip_prefix(key.as_str());
+        self.has_key(key.as_str())
+    }
+
+    pub(super) fn has_key(&self, key: &str) -> bool {
+        let rest = self.key.strip_prefix(key);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     }
 
     pub fn has_tag(&self, tag: Tag) -> bool {
         catalog::has_tag(self.id(), tag)
+    }
+
+    pub fn severity(&self) -> Severity {
+        self.severity
+    }
+
+    pub fn level(&self) -> Level {
+        match self.severity {
+            Severity::Stop => Level::Blocker,
+            Severity::Look if self.has_tag(Tag::Informational) => Level::Note,
+            Severity::Look => Level::Warning,
+        }
+    }
+
+    pub fn is_note(&self) -> bool {
+        self.level() == Level::Note
     }
 
     pub fn is_blocker(&self) -> bool {
@@ -147,8 +193,25 @@ impl Diagnosis {
             && names.all(|name| self.value_by_name(name) == other.value_by_name(name))
     }
 
+    /// Whether both have the same headline in the catalog, and the same values in it.
+    pub(super) fn has_same_headline(&self, other: &Self) -> bool {
+        let headline = |one: &Self| {
+            let (template, values) = (one.templates()?.says, one.placeholders());
+            let value = |name| values.iter().find(|(key, _)| key == name).cloned();
+            Some((template, pattern::names(template).map(value).collect::<Vec<_>>()))
+        };
+        self.id() == other.id() && headline(self) == headline(other)
+    }
+
+    /// Whether the leading difference is in one of the files that `edited` lists.
+    pub fn leads_with_file_of(&self, edited: &Self) -> bool {
+        let Some(Lead { node, source, .. }) = &self.lead else { return false };
+        let Some(files) = edited.value(placeholder::files) else { return false };
+        edited.node.as_ref() == Some(node) && files.split(", ").any(|file| file == source)
+    }
+
     /// Whether `earlier` is another view of this problem: on the same node, with the same remedy.
-    pub fn repeats(&self, earlier: &Self) -> bool {
+    pub(super) fn repeats(&self, earlier: &Self) -> bool {
         let owner = |found: &Self| found.templates().map(|templates| templates.remedy_owner);
         self.id() != earlier.id()
             && self.node == earlier.node
@@ -178,10 +241,20 @@ impl Diagnosis {
         fixes
     }
 
-    /// Downgrades the problem to a warning.
+    /// Replaces the observed lines.
     #[must_use]
-    pub fn look(self) -> Self {
-        Self { severity: Severity::Look, ..self }
+    pub fn with_evidence(self, evidence: Vec<String>) -> Self {
+        Self { evidence, ..self }
+    }
+
+    #[must_use]
+    pub fn with_step_values(self, step_values: Vec<(String, String)>) -> Self {
+        Self { step_values, ..self }
+    }
+
+    #[must_use]
+    pub fn without_fixes(self) -> Self {
+        Self { named_fixes: Vec::new(), ..self }
     }
 
     /// Replaces the entry's fix with one that names several nodes.
@@ -206,7 +279,10 @@ impl Diagnosis {
         let mut added = values.into_pairs();
         added.retain(|(name, _)| self.value_by_name(name).is_none());
         let values = [self.values, added].concat();
-        Self::new(&key, self.node.as_ref(), values, self.wording)
+        Self {
+            severity: self.severity,
+            ..Self::new(&key, self.node.as_ref(), values, self.wording)
+        }
     }
 
     /// Takes the remedy and the fixes from the entry `key`.

@@ -4,7 +4,7 @@ use super::Assessment;
 use crate::{
     cluster::application::Application,
     logic::{
-        findings::{Diagnosis, Key, found, merge, values},
+        findings::{Diagnosis, Key, found, values},
         plan::{CertificateState, ChangeKind, Node, Observed, Plan, Trust},
         record::change::Subject,
     },
@@ -42,7 +42,7 @@ pub(super) fn costs(assessment: &Assessment, plan: &Plan) -> Vec<Diagnosis> {
         };
         costs.push(found(key, None, values!()));
     }
-    merge(costs)
+    costs
 }
 
 fn changes_cas(assessment: &Assessment, plan: &Plan) -> bool {

@@ -11,7 +11,7 @@ use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName, file::flag_name},
     event::observation::KnownMember,
     logic::{
-        findings::{Diagnosis, Key, found, values},
+        findings::{Diagnosis, Findings, Key, Occasion, decide, found, values},
         plan::{
             Action, CaStage, Change, ChangeKind, NodeIndex, Plan, Scope, Trust,
             formatter::PlanFormatter,
@@ -266,7 +266,7 @@ fn reasons(
 }
 
 /// The consequences, other than restarts, that the user accepts by starting the plan.
-pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Diagnosis> {
+pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Findings {
     let mut costs = Vec::new();
     if plan.changes.iter().any(|change| change.pauses_writes) {
         costs.push(found(Key::WRITES_PAUSE, None, values!()));
@@ -293,7 +293,7 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Dia
     if plan.has(ChangeKind::Compact) {
         costs.push(found(Key::HISTORY_DISCARDED, None, values!()));
     }
-    costs
+    decide(costs, Occasion::Review)
 }
 
 /// The state in which an unfinished run leaves the cluster, from a fresh observation.
@@ -321,10 +321,7 @@ pub fn summary(
         _ if is_restore => Key::UNFINISHED_RESTORE,
         _ => Key::UNFINISHED,
     };
-    Diagnosis {
-        evidence: groups.into_iter().chain(done).chain(failed).collect(),
-        ..found(key, None, values)
-    }
+    found(key, None, values).with_evidence(groups.into_iter().chain(done).chain(failed).collect())
 }
 
 /// One line each for the nodes that serve, do not serve, and could not be asked.

@@ -20,7 +20,9 @@ use crate::{
         words::{count, list},
     },
     logic::{
-        findings::{Diagnosis, FindingId, Fix, Key, found, values},
+        findings::{
+            Command, Diagnosis, Fix, Key, Obstacle, Occasion, Preflight, found, values, warning,
+        },
         plan::{
             self, ChangeKind, MemberEntry, NodeIndex, Plan, Reason, ResolvedRequest, Situation,
             voters,
@@ -65,24 +67,24 @@ pub fn findings(
         if plan.survivor().is_some() {
             findings.push(lost_quorum(inputs, assessment, surveys, plan.survivor()));
         } else if plan.has(ChangeKind::Remove) {
-            let missing = missing_data(cluster, existing, plan).into_iter();
-            findings.extend(missing.map(|finding| if changes { finding.look() } else { finding }));
+            findings.extend(missing_data(cluster, existing, plan, changes));
         }
         return findings;
     };
 
-    findings.extend(role_findings(cluster, surveys, existing, changes));
-    if inputs.request.operation.replaced().is_some() {
-        // Adding the new machine is what the user has asked for.
-        findings.retain(|finding| !finding.is(Key::NOT_A_MEMBER));
-        if plan.has(ChangeKind::Remove)
-            && !plan.changes.iter().any(|change| change.kind.joins())
-            && plan.blocker.is_some()
-        {
-            findings.push(found(Key::ONLY_REMOVES, None, values!()));
-        }
+    let replaces = inputs.request.operation.replaced().is_some();
+    let of_roles = role_findings(cluster, surveys, existing, changes, replaces);
+    if let Some(finding) = deleted_data_of_quorum(&of_roles, members, changes) {
+        findings.insert(0, finding);
     }
-    advise_backup_of_deleted_data(&mut findings, members);
+    findings.extend(of_roles);
+    if replaces
+        && plan.has(ChangeKind::Remove)
+        && !plan.changes.iter().any(|change| change.kind.joins())
+        && plan.blocker.is_some()
+    {
+        findings.push(found(Key::ONLY_REMOVES, None, values!()));
+    }
     // A copy has the ID of another member, so the entry of its own node would look unlisted.
     if duplicate_member(cluster, existing).is_none() {
         let removed = &assessment.request.remove;
@@ -146,27 +148,24 @@ fn role_findings(
     surveys: &Surveys,
     existing: &ExistingCluster,
     changes: bool,
+    replaces: bool,
 ) -> Vec<Diagnosis> {
-    let mut findings = Vec::new();
-    for (member, node) in surveyed_members(cluster, surveys) {
-        if node.facts.unmounted.is_none()
-            && let Some(finding) = member_finding(member, &node.facts, existing.role(&member.name))
-        {
-            // Only a warning if `up` will resolve the difference, or if a node has not joined yet.
-            let id = finding.id();
-            let is_warning =
-                changes || id == FindingId::NotAMember || id == FindingId::RemovedMember;
-            findings.push(if is_warning { finding.look() } else { finding });
+    let finding = |(member, node): (&Member, &SurveyedNode)| {
+        let role = existing.role(&member.name);
+        // Adding the new machine is what the user has asked for.
+        if node.facts.unmounted.is_some() || (replaces && role == Role::NonMember) {
+            return None;
         }
-    }
-    findings
+        member_finding(member, &node.facts, role, changes)
+    };
+    surveyed_members(cluster, surveys).filter_map(finding).collect()
 }
 
 /// Warns about each argument of `--remove` that does not select a member to remove.
 fn unclear_removals(observer: Observer<'_>) -> Vec<Diagnosis> {
     let words = observer.inputs.request.consents.remove.iter();
     let problems = words.filter_map(|word| observer.resolve_removal(word).err());
-    problems.map(|problem| problem.look()).collect()
+    problems.map(|problem| *problem).collect()
 }
 
 /// Reports etcd programs that quorate did not install, because an upgrade does not replace them.
@@ -174,6 +173,40 @@ fn old_programs(surveys: &Surveys) -> Option<Diagnosis> {
     let paths = surveys.values().flat_map(|node| &node.facts.other_programs);
     let paths = Vec::from_iter(paths.map(|path| quote(path)).collect::<BTreeSet<_>>());
     (!paths.is_empty()).then(|| found(Key::OLD_PROGRAMS, None, values!(paths = paths.join(" "))))
+}
+
+/// The plan's blocker, unless it is not Preflight's to report. `changes` is as in [`findings`].
+pub fn blocker_to_report(assessment: &Assessment, plan: &Plan, changes: bool) -> Option<Reason> {
+    plan.blocker.filter(|reason| match reason {
+        // A rollback is the plan's result, and has not happened yet.
+        Reason::NotAnswering { .. } | Reason::NotReached(_) | Reason::RolledBack => false,
+        Reason::DataUnknown(Some(_)) => assessment.existing.is_some(),
+        // A check reports the alarm, or why the member is down. These refusals would repeat that,
+        // or advise a check.
+        Reason::ConfirmCluster(_)
+        | Reason::Disconnected
+        | Reason::Corrupt
+        | Reason::NoSpace
+        | Reason::DataInUse { .. }
+        | Reason::TooFewHealthy { .. }
+        | Reason::WaitsFor { node: Some(_), .. } => changes,
+        _ => true,
+    })
+}
+
+/// What the decision about Preflight's findings needs to know of the plan.
+pub fn occasion(plan: &Plan, command: Command) -> Occasion<'static> {
+    let obstacle = plan.blocker.and_then(|reason| match reason {
+        Reason::ForeignData { .. } => Some(Obstacle::ForeignData),
+        Reason::QuorumDataLost => Some(Obstacle::QuorumDataLost),
+        Reason::WaitsFor { node: None, .. } => Some(Obstacle::UnlistedMember),
+        Reason::UnknownRevision(_)
+        | Reason::Damaged(_)
+        | Reason::NewerData { .. }
+        | Reason::CopyOfRunning { .. } => Some(Obstacle::DoubtfulData),
+        _ => None,
+    });
+    Occasion::Preflight(Preflight { command, is_refused: plan.refusal().is_some(), obstacle })
 }
 
 /// Converts the planner's reason for stopping into a finding. `lock` is the path of `cluster.lock`.
@@ -246,7 +279,7 @@ fn detailed_reason(
         Reason::OlderFile => {
             let evidence =
                 assessment.undone.iter().map(|undo| format!("it would undo a change: {undo}"));
-            Some(Diagnosis { evidence: evidence.collect(), ..refusal(cluster, reason) })
+            Some(refusal(cluster, reason).with_evidence(evidence.collect()))
         }
         Reason::TooFewHealthy { healthy, needed } => too_few_healthy(assessment, healthy, needed),
         Reason::RestoreInterrupted | Reason::NoCluster => None,
@@ -317,25 +350,25 @@ fn incompatible_version(
     found(key, None, values!(has = has, wanted = wanted, series = series, remedy = remedy))
 }
 
-/// Members can join again only while a quorum keeps its data. Otherwise, one finding replaces theirs.
-fn advise_backup_of_deleted_data(findings: &mut Vec<Diagnosis>, members: &[KnownMember]) {
-    let deleted = findings.iter().filter(|finding| finding.is(Key::DELETED_DATA));
-    let deleted: Vec<_> = deleted.cloned().collect();
-    let is_without_data = |f: &Diagnosis| f.is(Key::DELETED_DATA) || f.is(Key::LOST_DATA);
-    let without_data = findings.iter().filter(|finding| is_without_data(finding)).count();
+/// Members can join again only while a quorum keeps its data.
+fn deleted_data_of_quorum(
+    of_roles: &[Diagnosis],
+    members: &[KnownMember],
+    changes: bool,
+) -> Option<Diagnosis> {
+    let with_key = |key| of_roles.iter().filter(move |finding| finding.is(key));
+    let nodes: Vec<_> = with_key(Key::DELETED_DATA).filter_map(|f| f.node.as_ref()).collect();
+    let without_data = nodes.len() + with_key(Key::LOST_DATA).count();
     let voters = members.iter().filter(|member| !member.learner).count();
-    let Some(first) = deleted.first() else { return };
-    if voters.saturating_sub(without_data) >= quorum(voters) {
-        return;
+    if nodes.is_empty() || voters.saturating_sub(without_data) >= quorum(voters) {
+        return None;
     }
 
-    let nodes: Vec<_> = deleted.iter().filter_map(|finding| finding.node.as_ref()).collect();
-    let merged = found(Key::DELETED_DATA_QUORUM, None, values!(nodes = list(&nodes)));
-    findings.retain(|finding| !is_without_data(finding));
-    findings.insert(0, Diagnosis { severity: first.severity, ..merged });
+    let report = if changes { warning } else { found };
+    Some(report(Key::DELETED_DATA_QUORUM, None, values!(nodes = list(&nodes))))
 }
 
-fn member_finding(member: &Member, facts: &Facts, role: Role) -> Option<Diagnosis> {
+fn member_finding(member: &Member, facts: &Facts, role: Role, changes: bool) -> Option<Diagnosis> {
     let (key, listed) = match role {
         Role::Member(id) if facts.runs_on_deleted_data() => (Key::DELETED_DATA, Some(id)),
         Role::Joining(_) if facts.data.is_some() => (Key::OLD_DATA, None),
@@ -350,7 +383,10 @@ fn member_finding(member: &Member, facts: &Facts, role: Role) -> Option<Diagnosi
 
     let listed = listed.map(|id| id.to_string()).unwrap_or_default();
     let mount = quote(facts.hidden_by.as_deref().unwrap_or_default());
-    Some(found(key, Some(&member.name), values!(id = listed, mount = mount)))
+    // Only a warning if `up` will resolve the difference, or if a node has not joined yet.
+    let is_warning = changes || matches!(role, Role::NonMember | Role::Removed(_));
+    let report = if is_warning { warning } else { found };
+    Some(report(key, Some(&member.name), values!(id = listed, mount = mount)))
 }
 
 pub fn unlisted_member(extra: &KnownMember, members: &[KnownMember]) -> Diagnosis {
@@ -413,7 +449,7 @@ fn foreign_etcd(cluster: &Cluster, member: &Member, node: &SurveyedNode) -> Opti
     let names: Vec<_> = running.members.iter().map(|member| member.name.as_str()).collect();
     let mut evidence = vec![format!("its members: {}", names.join(", "))];
     evidence.extend(running.revision.map(|revision| format!("its revision: {revision}")));
-    Some(Diagnosis { evidence, ..finding })
+    Some(finding.with_evidence(evidence))
 }
 
 fn other_data_dir(
@@ -468,14 +504,20 @@ fn new_ca(surveys: &Surveys, existing: &ExistingCluster) -> Option<Diagnosis> {
 }
 
 /// Reports the members of a stopped cluster that lost their data and will rejoin.
-fn missing_data(cluster: &Cluster, existing: &ExistingCluster, plan: &Plan) -> Vec<Diagnosis> {
+fn missing_data(
+    cluster: &Cluster,
+    existing: &ExistingCluster,
+    plan: &Plan,
+    changes: bool,
+) -> Vec<Diagnosis> {
     let has_data = |member: &&Member| matches!(existing.role(&member.name), Role::Member(_));
     let others = cluster.members.iter().filter(has_data).map(|m| m.name.as_str()).join(", ");
 
     let removed = plan.changes.iter().filter(|change| change.kind == ChangeKind::Remove);
     let nodes = removed.filter_map(|change| cluster.members.get(*change.nodes.first()?));
+    let report = if changes { warning } else { found };
     let missing =
-        |member: &Member| found(Key::MISSING_DATA, Some(&member.name), values!(others = others));
+        |member: &Member| report(Key::MISSING_DATA, Some(&member.name), values!(others = others));
     nodes.filter(|member| !has_data(member)).map(missing).collect()
 }
 
@@ -555,9 +597,9 @@ fn lost_quorum(
     );
 
     if survivor.is_some() {
-        Diagnosis { evidence: Vec::new(), ..diagnosis }
+        diagnosis.with_evidence(Vec::new())
     } else if unread.is_empty() {
-        Diagnosis { evidence: damage_evidence(surveys), ..diagnosis }
+        diagnosis.with_evidence(damage_evidence(surveys))
     } else {
         let gone = [inputs.request.consents.gone.clone(), names(&unread)].concat();
         diagnosis.with_fix(Fix::RecoverWithout { gone })

@@ -103,7 +103,7 @@ impl<'a> UnmanagedNodes<'a> {
         let commands = commands::FreeSpace::new(node.service, etcd, compacts, etcd.is_full)?;
         let values = values!(subject = node.name, command = commands.one_line());
         let advice = found(Key::REPAIR_FIRST_DEFRAGMENT, None, values);
-        Some(Diagnosis { step_values: commands.step_values(), ..advice }).filter(can_be_copied)
+        Some(advice.with_step_values(commands.step_values())).filter(can_be_copied)
     }
 
     fn nodes(&self) -> impl Iterator<Item = Node<'a>> {
@@ -233,7 +233,7 @@ impl<'a> UnmanagedNodes<'a> {
         let commands = commands::FreeSpace::new(node.service, etcd, true, true)?;
         let values = values!(subject = node.name, command = commands.one_line());
         let advice = found(Key::REPAIR_FIRST_FULL, None, values);
-        Some(Diagnosis { step_values: commands.step_values(), ..advice })
+        Some(advice.with_step_values(commands.step_values()))
     }
 
     /// A node whose data belongs to a member that has left the cluster.

@@ -13,7 +13,7 @@ use crate::{
     cluster::{Address, Cluster, ClusterId, Digest, Identity, Member, MemberId, MemberName},
     event::{Step, TaskId, observation::KnownMember},
     logic::{
-        findings::{self, Diagnosis, FindingId, Key, found, values},
+        findings::{self, Diagnosis, FindingId, Key, values, warning},
         plan::{
             self, CertificateState, InitialState, InstallSource, Lock, MemberEntry, MemberLocation,
             MemberReport, Node, NodeIndex, Observed, OldAddress, ResolvedRequest, RestoreProgress,
@@ -251,7 +251,7 @@ impl<'a> Observer<'a> {
             [entry] => return Ok(entry.id),
             _ => Key::REMOVAL_UNCLEAR_AMBIGUOUS,
         };
-        Err(Box::new(found(key, None, values!(member = word, count = matching.len()))))
+        Err(Box::new(warning(key, None, values!(member = word, count = matching.len()))))
     }
 
     /// The entries of all member lists, old ones included.

@@ -9,7 +9,7 @@ use super::{address::old_address, obstacle, quota::fits_quota, takeover};
 use crate::{
     cluster::etcd::variable,
     logic::{
-        findings::{Diagnosis, Key, found, journal, values},
+        findings::{Diagnosis, Key, found, journal, values, warning},
         plan::Access,
         script::layout::MIN_FREE_KIB,
         steps::{NodeContext, NodeInputs, SurveyedNode, configure::env_file},
@@ -56,8 +56,8 @@ fn backup_login(node: &NodeContext<'_>) -> Option<Diagnosis> {
         (true, None) => Key::BACKUP_LOGIN_CERTIFICATE,
         (false, _) => Key::BACKUP_LOGIN,
     };
-    let finding = found(key, None, values!());
-    Some(if node.facts.backup_timer.is_some() { finding.look() } else { finding })
+    let report = if node.facts.backup_timer.is_some() { warning } else { found };
+    Some(report(key, None, values!()))
 }
 
 /// The settings of a new cluster that its etcd ignores. That shows only once etcd is installed.
@@ -87,7 +87,7 @@ fn rejected_settings<'a>(
         let is_ignored = message.contains("not defined") && is_in_use(&variable(flag), value);
         let key = if is_ignored { Key::IGNORED_SETTING } else { Key::REJECTED_SETTING };
         let values = values!(flag = flag, value = value, version = version);
-        Some(Diagnosis { evidence: vec![journal::message(message)], ..found(key, None, values) })
+        Some(found(key, None, values).with_evidence(vec![journal::message(message)]))
     };
     facts.queries.inspection.rejected.iter().filter_map(finding).collect()
 }

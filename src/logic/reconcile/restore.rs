@@ -268,7 +268,7 @@ fn loss(
     } else {
         Key::RESTORE_LOSES_WRITES_NO_DATA
     };
-    Diagnosis { evidence, ..found(key, None, values!(revision = revision)) }
+    found(key, None, values!(revision = revision)).with_evidence(evidence)
 }
 
 /// Describes the cluster's data, which a snapshot at `revision` replaces. `is_ours`: the snapshot

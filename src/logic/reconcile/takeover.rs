@@ -130,7 +130,7 @@ pub(super) fn confirmation(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
     let nodes = foreign.iter().map(|node| node.member.name.clone()).collect();
     let finding = found(Key::TAKEOVER, None, values!(nodes = names.join(", ")))
         .with_fix(Fix::TakeOver { nodes });
-    Some(Diagnosis { evidence: foreign.into_iter().filter_map(loss).collect(), ..finding })
+    Some(finding.with_evidence(foreign.into_iter().filter_map(loss).collect()))
 }
 
 fn loss(node: &NodeContext<'_>) -> Option<String> {

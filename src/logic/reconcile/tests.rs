@@ -13,6 +13,7 @@ use crate::{
     cluster::{EtcdVersion, Identity, Member, MemberId, Release, file::tests::lab},
     event::Severity,
     logic::{
+        findings::{Command, Diagnosis, Source, decide},
         plan::{Access, CertificateState, ChangeKind, Reason, Trust},
         script::layout,
         steps::{Consents, members::placeholder_url},
@@ -259,17 +260,18 @@ impl World {
         let inputs = self.inputs(&assessment.file.digest);
         let plan = assessment.plan();
 
-        let mut found = findings(inputs, &assessment, &self.surveys, &plan, changes);
-        // The engine omits these refusals too.
+        let mut found =
+            Source::Check.of(findings(inputs, &assessment, &self.surveys, &plan, changes));
         let refusal = plan.refusal().filter(|refusal| match refusal {
-            Reason::ForeignData { .. } => found.is_empty(),
             Reason::ConfirmCluster(_) => changes,
             _ => true,
         });
-        found.extend(refusal.map(|why| reason(inputs, &assessment, &self.surveys, why, None)));
+        let refusal = refusal.map(|why| reason(inputs, &assessment, &self.surveys, why, None));
+        found.extend(Source::Planner.of(refusal));
+        let found = decide(found, occasion(&plan, Command::Up));
 
-        let summary = |finding: &crate::logic::findings::Diagnosis| {
-            let mark = if finding.severity == Severity::Stop { "!" } else { "" };
+        let summary = |finding: &Diagnosis| {
+            let mark = if finding.is_blocker() { "!" } else { "" };
             let node = finding.node.as_ref().map(|node| format!(" {node}")).unwrap_or_default();
             assert!(
                 !finding.finding().remedy.contains("--move-aside") || finding.id() != "lost-data"

@@ -22,7 +22,7 @@ use crate::{
         table::{member_table, predicted},
     },
     logic::{
-        findings::Diagnosis,
+        findings::Findings,
         plan::{Change, ChangeKind, Plan, Round},
         reconcile::{self, Assessment, start_over::EarlierAttempt, tasks},
         record::{
@@ -110,7 +110,7 @@ struct Changes<'a> {
     described: Vec<PlannedChange>,
     /// The tasks of each change, predicted from the current facts.
     tasks: Vec<Vec<(&'a Member, Task)>>,
-    costs: Vec<Diagnosis>,
+    costs: Findings,
     deletions: BTreeSet<&'static str>,
 }
 

@@ -14,7 +14,7 @@ use crate::{
         observation::MemberSeen, state::NodeState,
     },
     logic::{
-        findings::{Diagnosis, FindingId, Fix, Key, Wording},
+        findings::{Diagnosis, FindingId, Fix, Key},
         record::{
             Detail,
             change::{Difference, PlannedChange, Subject, Voter, VoterStatus},
@@ -148,15 +148,14 @@ fn planned_change(serial: usize, sentence: &str) -> PlannedChange {
 /// Reconstructs the parts of a finding's diagnosis that decisions need. Most placeholder values are
 /// lost, so the result must not be turned into text again.
 pub(super) fn diagnosis(run: &RunState, finding: &Finding) -> Diagnosis {
-    let Finding { id, node, severity, says, .. } = finding;
+    let Finding { id, says, .. } = finding;
     let key = if *id == FindingId::NoAnswer && says.contains("is for other addresses") {
         <Key>::NO_ANSWER_OTHER_ADDRESS.as_str()
     } else {
         id.as_str()
     };
 
-    let diagnosis = Diagnosis::new(key, node.as_ref(), logged_values(finding), Wording::Report);
-    with_logged_fix(Diagnosis { severity: *severity, ..diagnosis }, run, finding)
+    with_logged_fix(Diagnosis::logged(finding, key, logged_values(finding)), run, finding)
 }
 
 /// The placeholder values that a finding's evidence still shows.
@@ -190,7 +189,7 @@ fn with_logged_fix(diagnosis: Diagnosis, run: &RunState, finding: &Finding) -> D
             diagnosis.with_fix(Fix::TakeOver { nodes })
         }
         Some(Fix::MoveAside { .. }) if node.is_none() || !remedy.contains("--move-aside") => {
-            Diagnosis { named_fixes: Vec::new(), ..diagnosis }
+            diagnosis.without_fixes()
         }
         _ => diagnosis,
     }

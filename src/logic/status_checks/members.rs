@@ -9,7 +9,7 @@ use crate::{
     cluster::{Address, Cluster, Member},
     event::{observation::KnownMember, words::list},
     logic::{
-        findings::{Diagnosis, Key, found, values},
+        findings::{Diagnosis, Key, found, values, warning},
         reconcile::unlisted_member,
         record::change::{Difference, Subject},
         status::{MemberStatus, Status},
@@ -131,7 +131,7 @@ fn membership(observed: &Observed<'_>) -> Vec<Diagnosis> {
     let added = added.map(|member| {
         let is_certified = !uncertified.contains(&member.name);
         let key = if is_certified { Key::NOT_A_MEMBER } else { Key::NOT_A_MEMBER_UNCERTIFIED };
-        found(key, Some(&member.name), values!()).look()
+        warning(key, Some(&member.name), values!())
     });
     let learners = in_file
         .iter()

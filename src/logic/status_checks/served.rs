@@ -8,7 +8,7 @@ use crate::{
     event::words::list,
     logic::{
         connect::Expiry,
-        findings::{Diagnosis, Key, found, values},
+        findings::{Diagnosis, Key, values, warning},
     },
 };
 
@@ -78,7 +78,7 @@ impl ServedCertificates {
             let expiry =
                 Expiry { end_unix: group.iter().map(|served| served.end_unix).min()?, now_unix };
             let ca_end = group.iter().filter_map(|served| served.ca_end_unix).min();
-            let report = |key| found(key, None, values!(nodes = nodes, expiry = expiry));
+            let report = |key| warning(key, None, values!(nodes = nodes, expiry = expiry));
             Some(match (folder, ca_end) {
                 (FolderCopy::Same, Some(end)) if is_due(end) => ca_expiry(end, now_unix)?,
                 (FolderCopy::Same, _) => report(Key::CERTIFICATE_DATES_SERVED),
@@ -94,16 +94,16 @@ impl ServedCertificates {
                 (FolderCopy::Older, _) => {
                     let end_unix = group.iter().filter_map(|served| served.local_end_unix).min()?;
                     let values = values!(expiry = Expiry { end_unix, now_unix });
-                    found(Key::CERTIFICATE_NOT_INSTALLED_OLDER_DUE, None, values)
+                    warning(Key::CERTIFICATE_NOT_INSTALLED_OLDER_DUE, None, values)
                 }
             })
         });
-        findings.map(Diagnosis::look).collect()
+        findings.collect()
     }
 }
 
 fn ca_expiry(end_unix: i64, now_unix: i64) -> Option<Diagnosis> {
     let day = utc_time(jiff::Timestamp::from_second(end_unix).ok()?, TimeStyle::IsoDay);
     let key = if end_unix < now_unix { Key::CA_EXPIRED } else { Key::CA_EXPIRES };
-    Some(found(key, None, values!(day = day)))
+    Some(warning(key, None, values!(day = day)))
 }

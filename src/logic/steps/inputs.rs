@@ -28,6 +28,8 @@ pub struct NodeInputs {
     pub request: Arc<Request>,
     /// The user agreed to move conflicting data and files aside.
     pub may_move_aside: bool,
+    /// A student has begun the setup by hand, so the files and data that Preflight finds are theirs.
+    pub is_begun_by_hand: bool,
     /// Packages and files that the user agreed to copy from other nodes.
     pub peer_copies: Vec<PeerCopy>,
     /// Set if the node cannot download its release.

@@ -19,7 +19,7 @@ use crate::{
     cluster::{Address, Cluster, Digest, Member, MemberName, Release, kubeadm, releases::Feature},
     event::{observation::NodeSeen, words},
     logic::{
-        findings::{self, Diagnosis, FindingId, Key, Values, found, values},
+        findings::{self, Diagnosis, FindingId, Key, Values, found, values, warning},
         machine_list,
         script::layout::{
             self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY,
@@ -184,7 +184,7 @@ fn check_disk(node: &NodeContext<'_>) -> Option<Diagnosis> {
 
     let largest = node.facts.largest_dirs.iter();
     let evidence = largest.map(|(kib, path)| format!("{} MB in {path}", kib >> 10)).collect();
-    Some(Diagnosis { evidence, ..disk_finding(node.cluster, &node.member.name, *free_kib)? })
+    Some(disk_finding(node.cluster, &node.member.name, *free_kib)?.with_evidence(evidence))
 }
 
 /// Reports too little room for etcd's data.
@@ -272,9 +272,7 @@ fn check_peer_ports(node: &NodeContext<'_>) -> Option<Diagnosis> {
         return None;
     }
 
-    let finding = blocked_peers_finding(node, &blocked.join(", "));
-    // In an existing cluster, a peer that does not answer may just be powered off.
-    Some(if node.inputs.existing.is_some() { finding.look() } else { finding })
+    Some(blocked_peers_finding(node, &blocked.join(", ")))
 }
 
 /// The finding that names the most specific reason why the node cannot connect to `peers`.
@@ -282,23 +280,27 @@ fn blocked_peers_finding(node: &NodeContext<'_>, peers: &str) -> Diagnosis {
     for (peer, route) in &node.facts.routes {
         if let Some(anomaly) = route.describe_misrouting(&peer.to_string()) {
             let values = values!(peers = peers, anomaly = anomaly);
-            return Diagnosis {
-                evidence: vec![format!("ip route get {peer}: {}", route.line)],
-                ..node_finding(node, Key::PEER_PORT_BLOCKED_MISROUTED, values)
-            };
+            return peer_finding(node, Key::PEER_PORT_BLOCKED_MISROUTED, values)
+                .with_evidence(vec![format!("ip route get {peer}: {}", route.line)]);
         }
     }
 
     if node.facts.peer_ports.values().any(|state| *state == PortState::Timeout) {
-        return node_finding(node, Key::PEER_PORT_BLOCKED, values!(peers = peers));
+        return peer_finding(node, Key::PEER_PORT_BLOCKED, values!(peers = peers));
     }
 
     match &node.facts.peer_error {
         Some(error) if error != "no route to host" => {
-            node_finding(node, Key::PEER_PORT_BLOCKED_FAILED, values!(peers = peers, error = error))
+            peer_finding(node, Key::PEER_PORT_BLOCKED_FAILED, values!(peers = peers, error = error))
         }
-        _ => node_finding(node, Key::PEER_PORT_BLOCKED_REJECTED, values!(peers = peers)),
+        _ => peer_finding(node, Key::PEER_PORT_BLOCKED_REJECTED, values!(peers = peers)),
     }
+}
+
+/// In an existing cluster, a peer that does not answer may just be powered off.
+fn peer_finding<V>(node: &NodeContext<'_>, key: Key<V>, values: Values<V>) -> Diagnosis {
+    let report = if node.inputs.existing.is_some() { warning } else { found };
+    report(key, Some(&node.member.name), values)
 }
 
 fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
@@ -331,17 +333,17 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
         (Key::FOREIGN_DATA, "etcd is not running")
     };
     let dir = node.facts.data_dir(node.cluster).display();
-    Some(Diagnosis {
-        evidence: vec![
-            state.to_owned(),
-            format!("{} is part of cluster {}", node.member.name, node.cluster_id()),
-        ],
-        ..node_finding(
+    Some(
+        node_finding(
             node,
             key,
             values!(owner = owner, dir = dir, stop = node.facts.stop_command()),
         )
-    })
+        .with_evidence(vec![
+            state.to_owned(),
+            format!("{} is part of cluster {}", node.member.name, node.cluster_id()),
+        ]),
+    )
 }
 
 /// If etcd's journal shows that the cluster already knows this member, a database without a
@@ -351,7 +353,7 @@ fn damaged_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
         node.facts.queries.inspection.failures.iter().map(String::as_str).collect();
     let mut logged = findings::journal(&node.member.name, &failures).into_iter();
     let wiped = logged.find(|line| line.id() == FindingId::MemberWasWiped)?;
-    Some(Diagnosis { evidence: wiped.evidence, ..node_finding(node, Key::DAMAGED_DATA, values!()) })
+    Some(node_finding(node, Key::DAMAGED_DATA, values!()).with_evidence(wiped.evidence))
 }
 
 /// Reports data in other directories, which the new cluster will not include.
@@ -371,7 +373,7 @@ fn data_elsewhere(node: &NodeContext<'_>) -> Option<Diagnosis> {
     };
     let stray = facts.obstacles.stray_data.iter().filter(is_uncovered);
     let dirs: Vec<_> = own.iter().filter(|_| facts.running().is_none()).chain(stray).collect();
-    (!dirs.is_empty())
+    (!dirs.is_empty() && !node.inputs.is_begun_by_hand)
         .then(|| node_finding(node, Key::DATA_ELSEWHERE, values!(dir = words::list(&dirs))))
 }
 
@@ -393,6 +395,7 @@ fn foreign_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
     // Never suggest moving aside the files of an etcd that is in use.
     if others.is_empty()
         || node.inputs.may_move_aside
+        || node.inputs.is_begun_by_hand
         || (node.is_member() && node.facts.is_foreign())
         || existing.is_some_and(|existing| existing.other_data_dir(node.facts).is_some())
         || node.inputs.foreign_etcd(node.cluster, node.facts).is_some()

@@ -44,9 +44,9 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::{Ended, Intent, RunEvent, Severity, Step, state::Link},
+    event::{Ended, Intent, RunEvent, Step, state::Link},
     logic::{
-        findings::{Diagnosis, FindingId, Tag},
+        findings::{Diagnosis, FindingId, Findings, Tag},
         plan::{Change, ChangeKind, Reconciler},
         record::{Detail, Entry, Record, change::PlannedChange, guidance::Pause},
         run_view::RunView,
@@ -484,19 +484,19 @@ impl Coordinator {
             self.emit(Entry::new(RunEvent::Unknown, Detail::NoCluster));
         }
 
-        let (expiry, mut findings) = evaluate::before_run(&self.config, overview);
-        findings.extend(evaluate::differs_from_review(&self.config, overview));
-        if self.run.has_lock_conflict() {
-            // Another run is changing the nodes, so the findings may be stale.
-            findings.clear();
-        }
-        let has_blocker = findings.iter().any(|finding| finding.severity == Severity::Stop);
-
+        let (expiry, findings) = evaluate::before_run(&self.config, overview);
         if let Some(observation) = expiry {
             self.emit(RunEvent::Seen { what: observation });
         }
-        for finding in findings {
-            self.report_or_defer(finding);
+
+        // While another run is changing the nodes, the surveys may be stale, and its lock is the finding.
+        let mut has_blocker = false;
+        if !self.run.has_lock_conflict() {
+            let changed_plan = evaluate::differs_from_review(&self.config, overview);
+            for finding in findings.into_iter().chain(changed_plan) {
+                has_blocker |= finding.is_blocker();
+                self.report_or_defer(finding);
+            }
         }
         if self.config.intent == Intent::Check
             && let Some(note) = evaluate::authentication_note(&self.config, overview)
@@ -512,8 +512,7 @@ impl Coordinator {
             return;
         }
 
-        let blocked_node =
-            if finding.severity == Severity::Stop { finding.node.clone() } else { None };
+        let blocked_node = if finding.is_blocker() { finding.node.clone() } else { None };
         self.emit(finding);
         if let Some(node) = blocked_node {
             self.report_differences(node, Vec::new());
@@ -555,7 +554,7 @@ impl Coordinator {
         }
 
         match message {
-            Message::Event(entry) if self.repeats_local_fault(&entry) => {}
+            Message::Event(entry) if self.is_explained(&entry) => {}
             Message::Event(entry) => self.forward_event(entry),
             Message::Line(node, task, line) => {
                 self.outputs.push_line(node, task, line, Instant::now());
@@ -601,9 +600,9 @@ impl Coordinator {
         let (findings, ended) =
             evaluate::after_run(&self.config, &self.run, &self.state, is_stopped);
         let summary = if ended == Ended::Incomplete { self.summary() } else { None };
-        for finding in self.explain(findings).into_iter().chain(summary) {
-            self.emit(finding);
-        }
+        let findings = self.explain(findings);
+        self.report(findings);
+        self.emit_all(summary);
         ended
     }
 
@@ -620,6 +619,10 @@ impl Coordinator {
 
     fn log_decision(&mut self, overview: &Overview, outcome: Outcome) {
         self.planner_log.record(&self.config, &overview.assessment, outcome);
+    }
+
+    fn report(&mut self, findings: Findings) {
+        self.emit_all(findings);
     }
 
     fn emit_all(&mut self, entries: impl IntoIterator<Item = impl Into<Entry>>) {

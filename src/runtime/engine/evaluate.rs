@@ -6,23 +6,21 @@ mod repair_first;
 mod root_user;
 mod shared_ca;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    path::Path,
-    sync::Arc,
-};
+use std::{collections::BTreeMap, path::Path, sync::Arc};
 
 use crate::{
     cluster::{Digest, Identity, MemberName},
     event::{
-        Ended, Intent, MemberPlan, Observation, RunEvent, Severity, StepOutcome,
-        observation::KnownMember,
+        Ended, Intent, MemberPlan, Observation, RunEvent, StepOutcome, observation::KnownMember,
     },
     logic::{
         connect::{client_network, members_ca::MembersCa},
-        findings::{self, Diagnosis, FindingId, Fix, Key, Tag, values},
+        findings::{
+            self, Command, Detected, Diagnosis, FindingId, Findings, Key, Occasion, Preflight,
+            Source, decide, values,
+        },
         plan::{CertificateState, ChangeKind, Plan, Reason, Rules, Scope, Trust},
-        reconcile::{self, Assessment, Inputs, KnownCluster, start_over},
+        reconcile::{self, Assessment, Inputs, KnownCluster},
         record::{Detail, Entry, release_note::ReleaseNote},
         render::plan_text::{Basis, PlanText, review::differences},
         run_view::RunView,
@@ -47,6 +45,9 @@ pub struct Overview {
 impl Overview {
     pub fn new(config: &RunConfig, mut surveys: BTreeMap<MemberName, SurveyedNode>) -> Self {
         preflight::cross_node::forget_unreached_peers(&config.cluster, &mut surveys);
+        for (name, node) in &mut surveys {
+            node.inputs.is_begun_by_hand = config.begun_by_hand.contains(name);
+        }
         let known = config.known_cluster();
         let digest = FileVersion::digest(
             &config.cluster,
@@ -128,40 +129,11 @@ impl Overview {
         finding
     }
 
-    /// Explains why the plan ends early, unless another finding already does. The result is only a
-    /// warning if the plan can still make progress.
-    fn explain_blocker(&self, config: &RunConfig, found: &[Diagnosis]) -> Option<Diagnosis> {
-        let reason = self.plan.blocker?;
-        let is_reported = match reason {
-            // A rollback is the plan's result, and has not happened yet.
-            Reason::NotAnswering { .. } | Reason::NotReached(_) | Reason::RolledBack => true,
-            Reason::ForeignData { .. } => found.iter().any(|f| f.severity == Severity::Stop),
-            Reason::QuorumDataLost => {
-                found.iter().any(|f| f.is(Key::DELETED_DATA_QUORUM) && f.severity == Severity::Stop)
-            }
-            Reason::WaitsFor { node: None, .. } => {
-                found.iter().any(|f| f.is(Key::REPLACEMENT_PENDING))
-            }
-            Reason::DataUnknown(Some(_)) => self.assessment.existing.is_none(),
-            // A check reports the alarm, or why the member is down. These refusals would repeat that,
-            // or advise a check.
-            Reason::ConfirmCluster(_)
-            | Reason::Disconnected
-            | Reason::Corrupt
-            | Reason::NoSpace
-            | Reason::DataInUse { .. }
-            | Reason::TooFewHealthy { .. }
-            | Reason::WaitsFor { node: Some(_), .. } => !config.is_mutating(),
-            _ => false,
-        };
-        if is_reported {
-            return None;
-        }
-
-        let finding = self.explain(config, reason);
-        let stops = self.plan.refusal().is_some()
-            && (config.is_mutating() || !finding.has_tag(Tag::Refusal));
-        Some(if stops { finding } else { finding.look() })
+    /// Explains why the plan ends early, if that is Preflight's to report.
+    fn explain_blocker(&self, config: &RunConfig) -> Option<Detected> {
+        let reason =
+            reconcile::blocker_to_report(&self.assessment, &self.plan, config.is_mutating())?;
+        Some(Detected::new(Source::Planner, self.explain(config, reason)))
     }
 }
 
@@ -184,66 +156,74 @@ fn inputs<'a>(
 }
 
 /// Runs all preflight checks. Returns the earliest certificate expiry and the findings.
-pub fn before_run(
-    config: &RunConfig,
-    overview: &Overview,
-) -> (Option<Observation>, Vec<Diagnosis>) {
+pub fn before_run(config: &RunConfig, overview: &Overview) -> (Option<Observation>, Findings) {
     let bundles = certificates::bundles(config);
     let expiry = bundles.iter().filter_map(|(_, bundle)| bundle.as_ref().ok()?.ends()).min();
     let expiry = expiry.map(|at_unix| Observation::CertificatesEnd { at_unix });
-    (expiry, preflight_findings(config, overview, &bundles))
+
+    let command = match config.intent {
+        Intent::Up => Command::Up,
+        Intent::Check | Intent::Members => Command::Check,
+        Intent::Reset => Command::Reset,
+    };
+    let occasion = reconcile::occasion(&overview.plan, command);
+    (expiry, decide(preflight_findings(config, overview, &bundles), occasion))
 }
 
 fn preflight_findings(
     config: &RunConfig,
     overview: &Overview,
     bundles: &[certificates::MemberBundle<'_>],
-) -> Vec<Diagnosis> {
+) -> Vec<Detected> {
     let Overview { surveys, assessment, plan, .. } = overview;
     // Whatever else the nodes show is the student's work.
     if surveys.values().any(|node| node.facts.is_in_exam) {
-        return vec![findings::found(Key::EXAM_IN_PROGRESS, None, values!())];
+        return Source::Precondition.of([findings::found(Key::EXAM_IN_PROGRESS, None, values!())]);
+    }
+    if config.intent == Intent::Members {
+        return Vec::new();
     }
 
     // Any other advice would take such a node from its cluster.
     let taken = members_of_other_clusters(config, overview);
-    if !taken.is_empty() && config.intent != Intent::Members {
-        return taken;
+    if !taken.is_empty() {
+        return Source::Precondition.of(taken);
     }
 
-    let inputs = overview.inputs(config);
-    let mut found = reconcile::findings(inputs, assessment, surveys, plan, config.is_mutating());
-    match config.intent {
-        Intent::Members => return Vec::new(),
-        Intent::Reset => return reset_findings(config, overview, found),
-        // The other findings would advise moving one half's data aside.
-        _ if plan.blocker == Some(Reason::RestoreInterrupted) => {
-            return vec![overview.explain(config, Reason::RestoreInterrupted)];
+    let check_cluster = || {
+        let inputs = overview.inputs(config);
+        reconcile::findings(inputs, assessment, surveys, plan, config.is_mutating())
+    };
+    if config.intent == Intent::Reset {
+        let mut found = Source::Check.of(check_cluster());
+        found.extend(overview.explain_blocker(config));
+        if config.vault.lacks_certificates() {
+            let unmet =
+                unmet_precondition(config, overview).or_else(|| sole_findings(config, overview));
+            found.extend(Source::Precondition.of(unmet.unwrap_or_default()));
         }
-        Intent::Up | Intent::Check => {}
+        return found;
+    }
+
+    // The other findings would advise moving one half's data aside.
+    if plan.blocker == Some(Reason::RestoreInterrupted) {
+        return Source::Precondition.of([overview.explain(config, Reason::RestoreInterrupted)]);
+    }
+    if let Some(unmet) = unmet_precondition(config, overview) {
+        return Source::Precondition.of(unmet);
     }
     if let Some(only) = sole_findings(config, overview) {
-        return only;
+        return Source::Check.of(only);
     }
 
+    let mut found = check_cluster();
     // What keeps the file from being applied does not matter to a defragmentation.
     if assessment.request.scope != Scope::Database {
         found.extend(check_nodes(config, overview, bundles));
     }
-    found.retain(|finding| !is_students_file(config, finding));
-    remove_symptoms(&mut found, plan);
-
-    complete_consents(&mut found);
     found.extend(unconfirmed_end(config, overview));
     found.extend(shared_ca::finding(config, plan));
-    // A refusal already names what is in the way.
-    if found.iter().any(|f| f.severity == Severity::Stop) {
-        found.retain(|f| !f.is(Key::REPLACES_ETCD));
-    }
-
-    let mut found = overview.explain_blocker(config, &found).into_iter().chain(found).collect();
-    start_over::findings::merge_consents(&mut found);
-    findings::merge(without_presumed_new_ca(found))
+    overview.explain_blocker(config).into_iter().chain(Source::Check.of(found)).collect()
 }
 
 /// The nodes that belong to another of the user's clusters, unless their data may be moved aside.
@@ -259,20 +239,6 @@ fn members_of_other_clusters(config: &RunConfig, overview: &Overview) -> Vec<Dia
         Some(findings::found(Key::MEMBER_OF_OTHER_CLUSTER, Some(node), values!(name = name)))
     });
     found.collect()
-}
-
-/// A reset must not stop an etcd that belongs to another cluster. Most other findings do not matter.
-fn reset_findings(
-    config: &RunConfig,
-    overview: &Overview,
-    mut found: Vec<Diagnosis>,
-) -> Vec<Diagnosis> {
-    found.extend(overview.explain_blocker(config, &found));
-    found.retain(|f| f.id() == FindingId::ForeignEtcd || f.id() == FindingId::UnknownCluster);
-    if config.vault.lacks_certificates() {
-        found.extend(sole_findings(config, overview).into_iter().flatten());
-    }
-    found
 }
 
 /// Checks whether the cluster file can be applied to the nodes.
@@ -307,74 +273,11 @@ fn check_nodes(
     found
 }
 
-/// Whether the finding is about files from a setup that the student has begun by hand, such as
-/// the data of the package's own etcd.
-fn is_students_file(config: &RunConfig, finding: &Diagnosis) -> bool {
-    (finding.is(Key::FILE_IN_THE_WAY) || finding.is(Key::DATA_ELSEWHERE))
-        && finding.node.as_ref().is_some_and(|node| config.begun_by_hand.contains(node))
-}
-
-/// Removes the findings that another finding, or the plan's blocker, explains.
-fn remove_symptoms(found: &mut Vec<Diagnosis>, plan: &Plan) {
-    // A missed restore explains why the node's data looks foreign.
-    let missed_restore = nodes_with(found, FindingId::MissedRestore);
-    let looks_foreign = |f: &Diagnosis| {
-        matches!(
-            FindingId::parse(f.id()),
-            Some(FindingId::ForeignData | FindingId::ForeignEtcd | FindingId::NotAMember)
-        )
-    };
-    found.retain(|f| !(missed_restore.contains(&f.node) && looks_foreign(f)));
-
-    // `replace` adds the successor, and issues its certificate.
-    let successors = nodes_with(found, FindingId::ReplacementPending);
-    let is_uncertified = |f: &Diagnosis| f.id() == FindingId::CertificateNames && f.is_blocker();
-    let needs_certificate = found.iter().any(|f| successors.contains(&f.node) && is_uncertified(f));
-    found.retain(|f| {
-        let is_covered = f.id() == FindingId::NotAMember || f.id() == FindingId::CertificateNames;
-        !(successors.contains(&f.node) && is_covered)
-    });
-    let stops = needs_certificate || plan.refusal().is_some();
-    for pending in found.iter_mut().filter(|f| stops && f.id() == FindingId::ReplacementPending) {
-        pending.severity = Severity::Stop;
-    }
-
-    // Whatever else is unusual on such a node belongs to the other cluster.
-    let in_other_cluster = nodes_with(found, FindingId::ForeignEtcd);
-    found.retain(|f| f.id() == FindingId::ForeignEtcd || !in_other_cluster.contains(&f.node));
-
-    // These would advise the `up` that has just been refused.
-    if matches!(
-        plan.blocker,
-        Some(
-            Reason::UnknownRevision(_)
-                | Reason::Damaged(_)
-                | Reason::NewerData { .. }
-                | Reason::CopyOfRunning { .. }
-        )
-    ) {
-        found.retain(|f| f.id() != FindingId::RemovedMember && f.id() != FindingId::NotAMember);
-    }
-}
-
-/// The node of each finding with this ID. `None` stands for the whole cluster.
-fn nodes_with(found: &[Diagnosis], id: FindingId) -> Vec<Option<MemberName>> {
-    found.iter().filter(|f| f.id() == id).map(|f| f.node.clone()).collect()
-}
-
-/// Older releases of etcd refuse an expired certificate with the same alert as one from another CA.
-fn without_presumed_new_ca(mut found: Vec<Diagnosis>) -> Vec<Diagnosis> {
-    if found.iter().any(|f| f.is_blocker() && f.id() == FindingId::CertificateDates) {
-        found.retain(|f| f.id() != FindingId::NewCa);
-    }
-    found
-}
-
-/// What Preflight finds wrong with the certificates on this computer, without asking a node.
+/// The blockers that `check` finds in the certificates on this computer, without asking a node.
 pub fn local_faults(config: &RunConfig) -> Vec<Diagnosis> {
-    let mut found = certificates::check(config, &certificates::bundles(config), &BTreeMap::new());
-    found.retain(Diagnosis::is_blocker);
-    found
+    let found = certificates::check(config, &certificates::bundles(config), &BTreeMap::new());
+    let found = decide(found, Occasion::Preflight(Preflight::without_plan(Command::Check)));
+    found.into_iter().filter(Diagnosis::is_blocker).collect()
 }
 
 /// Refuses a run that would end a cluster with keys, and that nobody will be asked about.
@@ -388,22 +291,21 @@ fn unconfirmed_end(config: &RunConfig, overview: &Overview) -> Option<Diagnosis>
     Some(findings::found(Key::START_OVER_UNCONFIRMED, None, values!(name = config.cluster.name)))
 }
 
-/// The findings that make all others pointless, if there are any.
-fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosis>> {
+/// What the user has to finish, confirm or repair before any other check makes sense.
+fn unmet_precondition(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosis>> {
     if overview.assessment.is_in_tls_move() {
         return Some(tls_move_refusal(config, overview).into_iter().collect());
     }
-    let blocker = overview.plan.blocker;
     if config.is_mutating()
-        && let Some(reason @ Reason::ConfirmCluster(_)) = blocker
+        && let Some(reason @ Reason::ConfirmCluster(_)) = overview.plan.blocker
     {
         return Some(vec![overview.explain(config, reason)]);
     }
+    repair_first::finding(config, overview).map(|repair| vec![repair])
+}
 
-    if let Some(repair) = repair_first::finding(config, overview) {
-        return Some(vec![repair]);
-    }
-
+/// Why this folder cannot manage the cluster at all, which makes the other checks pointless.
+fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosis>> {
     let nodes = NodeContext::all(&config.cluster, config.vault.node_files(), &overview.surveys);
     let unmanageable = reconcile::unmanageable(nodes);
     let is_managed = overview.surveys.values().any(|node| node.facts.applied.is_some());
@@ -411,18 +313,18 @@ fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosi
     let report = |key| vec![findings::found(key, None, values!())];
     let refusal = |reason| vec![overview.explain(config, reason)];
 
-    let found = match blocker {
+    let found = match overview.plan.blocker {
         _ if !unmanageable.is_empty() => unmanageable,
         // New certificates would lock every client out.
         _ if is_managed && config.vault.lacks_certificates() => report(Key::OLDER_FILE_HAS_TLS),
         // Any other advice would adapt the cluster to an outdated file.
         Some(reason @ (Reason::OlderFile | Reason::NoTls)) => refusal(reason),
         Some(reason) if enables_tls && overview.plan.refusal().is_some() => refusal(reason),
-        _ if enables_tls && overview.plan.changes.is_empty() => return Some(report(Key::HAS_TLS)),
+        _ if enables_tls && overview.plan.changes.is_empty() => report(Key::HAS_TLS),
         _ if config.vault.lacks_certificates() => vec![no_certificates(config)],
         _ => return None,
     };
-    Some(found.into_iter().map(|f| if config.is_mutating() { f } else { f.look() }).collect())
+    Some(found)
 }
 
 /// Why this run cannot finish an interrupted move to TLS.
@@ -439,17 +341,6 @@ fn tls_move_refusal(config: &RunConfig, overview: &Overview) -> Option<Diagnosis
 fn no_certificates(config: &RunConfig) -> Diagnosis {
     let folder = config.cluster.tls.ca.parent().unwrap_or(Path::new("."));
     findings::found(Key::NO_CERTIFICATES, None, values!(folder = quote(&folder.to_string_lossy())))
-}
-
-/// A run is refused as long as any node has files in the way, so each remedy names all of them.
-fn complete_consents(found: &mut [Diagnosis]) {
-    let is_about_files =
-        |f: &Diagnosis| f.id() == FindingId::FileInTheWay || f.id() == FindingId::OtherUnit;
-    let nodes = found.iter().filter(|f| is_about_files(f)).filter_map(|f| f.node.clone());
-    let nodes = Vec::from_iter(nodes.collect::<BTreeSet<_>>());
-    for finding in found.iter_mut().filter(|f| is_about_files(f)) {
-        *finding = finding.clone().with_fix(Fix::MoveAside { nodes: nodes.clone() });
-    }
 }
 
 /// Describes the existing cluster, if its members or IDs differ from those the file predicts.
@@ -526,7 +417,7 @@ pub fn differs_from_review(config: &RunConfig, overview: &Overview) -> Option<Di
             }
         };
         let values = values!(number = number, reviewed = reviewed.number);
-        Some(Diagnosis { evidence, ..findings::found(Key::PLAN_CHANGED, None, values) })
+        Some(findings::found(Key::PLAN_CHANGED, None, values).with_evidence(evidence))
     })
 }
 
@@ -586,6 +477,9 @@ pub fn after_run(
 fn verification_findings(config: &RunConfig, run: &RunProgress, state: &RunView) -> Vec<Diagnosis> {
     let verified = run.nodes.values().any(|progress| progress.verified);
     let mut found = if verified { verify::findings(state, &run.measurements) } else { Vec::new() };
+    if verified && config.intent == Intent::Members && verify::was_refused(state) {
+        found.push(findings::found(Key::OLD_CA, None, values!()));
+    }
     found.extend(verify::measurement::findings(state, &run.measurements, config.started_unix));
 
     if config.intent == Intent::Up && run.preflight_passed() && !run.reconciles() {
@@ -601,11 +495,9 @@ fn verification_findings(config: &RunConfig, run: &RunProgress, state: &RunView)
         found.extend(verify::history::never_compacted(run.measurements.values(), facts));
     }
     if verified && config.intent != Intent::Members {
-        add_client_findings(config, run, state, &mut found);
+        found.extend(client_findings(config, run, state));
         found.extend(verify::gateway::finding(surveyed_facts(run)));
     }
-
-    verify::data::merge_with_alarm(&mut found);
     found
 }
 
@@ -637,12 +529,11 @@ impl RunResults {
         let members_agree = state.nodes.iter().all(|n| n.is_outside() || n.member.is_some())
             && run.measurements.values().all(|measurement| measurement.failure.is_none())
             && !state.findings.iter().any(|f| f.id == FindingId::Restarted)
-            && !found.iter().any(|f| f.severity == Severity::Stop);
+            && !found.iter().any(Diagnosis::is_blocker);
         // With authentication enabled, even a healthy cluster denies the test write.
         let is_read_back_or_denied =
             state.read_by.as_ref().is_some_and(|(_, same)| *same) || !verify::has_key_access(state);
-        let has_warnings =
-            found.iter().chain(&state.diagnoses()).any(|f| !f.has_tag(Tag::Informational));
+        let has_warnings = found.iter().chain(&state.diagnoses()).any(|f| !f.is_note());
 
         Self {
             is_verified: run.nodes.values().any(|progress| progress.verified),
@@ -684,28 +575,21 @@ fn has_passed_last_step(config: &RunConfig, run: &RunProgress) -> bool {
     })
 }
 
-/// Adds the next step of a move to a new CA, and the applications that need new files.
-fn add_client_findings(
-    config: &RunConfig,
-    run: &RunProgress,
-    state: &RunView,
-    found: &mut Vec<Diagnosis>,
-) {
-    // Verification reports the members that have refused the local certificate.
-    let was_refused = found.iter().any(|finding| finding.id() == FindingId::OldCa);
-    found.retain(|finding| finding.id() != FindingId::OldCa);
+/// The next step of a move to a new CA, and the applications that need new files.
+fn client_findings(config: &RunConfig, run: &RunProgress, state: &RunView) -> Vec<Diagnosis> {
     // A wrong CA file on this computer only looks like a move to a new CA.
     if state.findings.iter().any(|finding| finding.id == FindingId::CertificateChain) {
-        return;
+        return Vec::new();
     }
 
-    let members_ca = members_ca(config, run, state);
-    let next_steps = members_ca.findings(config.vault.applications()).into_iter();
-    found.extend(next_steps.filter(|finding| match members_ca {
-        MembersCa::Unseen => false,
-        MembersCa::Old => was_refused || finding.id() != FindingId::OldCa,
-        MembersCa::Both | MembersCa::Current => true,
-    }));
+    let applications = config.vault.applications();
+    match members_ca(config, run, state) {
+        MembersCa::Unseen => Vec::new(),
+        old @ MembersCa::Old if !verify::was_refused(state) => {
+            old.application_findings(applications)
+        }
+        members_ca => members_ca.findings(applications),
+    }
 }
 
 /// How far the members are in a move to a new CA.

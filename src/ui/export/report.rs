@@ -129,11 +129,11 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
 
 /// Lists the findings that remain after the latest run.
 fn render_problems(latest: &RunRecord, has_mistakes: bool) -> String {
-    // The run has fixed the findings that its final state no longer has.
-    let mut problems = latest.findings.clone();
-    problems.retain(|(_, finding)| latest.state.findings.contains(finding));
-    // The user has accepted a plan's costs.
-    problems.retain(|(_, finding)| !has_tag(&finding.id, Tag::Cost));
+    // The run has fixed what its final state no longer has, and the user has accepted a plan's costs.
+    let problems = latest.findings.iter().filter(|(_, finding)| {
+        latest.state.findings.contains(finding) && !has_tag(&finding.id, Tag::Cost)
+    });
+    let problems: Vec<_> = problems.cloned().collect();
 
     let mut out = "## Problems\n\n".to_owned();
     if problems.is_empty() && latest.state.change_since_verdict().is_some() {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{Context, Effect, Job, PageId, findings::StatusFindings, live};
 use crate::logic::{
     connect::{Client, client_status::ClientStatus},
-    findings::{Diagnosis, Fix, merge},
+    findings::Diagnosis,
 };
 
 /// How often the applications are checked again: `quorate connect` in another terminal can change
@@ -17,6 +17,8 @@ pub struct State {
     /// `None` until the first check has ended, and if `cluster.clients` cannot be read.
     statuses: Option<Vec<ClientStatus>>,
     checked_at: Option<Duration>,
+    /// An application has got new files since the last check of the status.
+    has_connected: bool,
 }
 
 /// Starts a check whenever the Cluster page opens, and then from time to time.
@@ -47,6 +49,7 @@ pub(crate) fn on_status_checked(cx: &mut Context, mut found: StatusFindings) {
     let known_end = cx.status_findings.as_ref().and_then(|known| known.certificate_end_unix);
     found.certificate_end_unix = found.certificate_end_unix.or(known_end);
     cx.status_findings = Some(found);
+    cx.applications.has_connected = false;
 }
 
 /// The findings from before a change in the cluster's health are outdated.
@@ -60,9 +63,11 @@ pub(crate) fn on_connected(cx: &mut Context, client: &Client) {
     if let Some(statuses) = &mut cx.applications.statuses {
         statuses.retain(|status| status.client != *client);
     }
-    if let Some(found) = &mut cx.status_findings {
-        found.findings.retain(|finding| !finding.fixes().contains(&Fix::Connect));
-    }
+    cx.applications.has_connected = true;
+}
+
+pub(crate) fn has_connected(cx: &Context) -> bool {
+    cx.applications.has_connected
 }
 
 pub(crate) fn statuses(cx: &Context) -> &[ClientStatus] {
@@ -82,12 +87,12 @@ pub(crate) fn has_file_cas(cx: &Context) -> bool {
     }
 }
 
-/// The applications' current problems.
-pub(crate) fn diagnoses(cx: &Context) -> impl Iterator<Item = Diagnosis> {
-    merge(statuses(cx).iter().filter_map(|status| status.finding(has_file_cas(cx)))).into_iter()
+/// The current problem of each application.
+pub(crate) fn detect(cx: &Context) -> impl Iterator<Item = Diagnosis> {
+    statuses(cx).iter().filter_map(|status| status.finding(has_file_cas(cx)))
 }
 
-/// Whether [`diagnoses`] is newer than the run's findings about applications.
+/// Whether [`detect`] is newer than the run's findings about applications.
 pub(crate) fn are_checked(cx: &Context) -> bool {
     cx.applications.statuses.is_some()
 }

@@ -9,8 +9,10 @@ use crate::{
     cluster::MemberName,
     event::Finding,
     logic::{
-        connect::client_status::ClientStatus,
-        findings::{Diagnosis, FindingId, Fix, Tag, merge},
+        findings::{
+            Detected, Diagnosis, FindingId, Findings, Fix, Key, Occasion, Screen, Source, Tag,
+            decide,
+        },
         run_view::RunView,
     },
 };
@@ -86,10 +88,11 @@ pub(crate) fn current(cx: &Context) -> Vec<DiagnosedFinding> {
     if shows_failure(cx) {
         of_run(&cx.run)
     } else if repair_options::has_fault(cx) {
-        let mut all =
+        let checked =
             repair_options::current(cx).map(|options| options.findings).unwrap_or_default();
-        all.retain(|found| !is_due_to_older_folder(cx, &found.diagnosis));
-        all
+        let departed = departed(cx, &checked);
+        let screen = Screen { departed: departed.as_deref(), ..Screen::default() };
+        worded(cx, &decide(as_detected(&checked), Occasion::Screen(screen)), &checked)
     } else {
         warnings(cx)
     }
@@ -120,52 +123,56 @@ fn of_status(cx: &Context) -> &[Diagnosis] {
 
 /// What needs attention although all members are up.
 fn warnings(cx: &Context) -> Vec<DiagnosedFinding> {
-    let mut all: Vec<_> = applications::diagnoses(cx).map(DiagnosedFinding::from).collect();
-    all.extend(of_run(&cx.run).into_iter().filter(|found| !is_outdated(cx, &found.diagnosis)));
-
-    let mut others = live::status(cx).map(Status::findings).unwrap_or_default();
-    let is_news = |found: &&Diagnosis| {
-        !has_newer_source(cx, found) && all.iter().all(|listed| listed.diagnosis.id() != found.id())
+    let run = of_run(&cx.run);
+    let polled = live::status(cx).map(Status::findings);
+    let listed = backups::listing(cx).map(|(listing, _)| listing.warnings.clone());
+    let checked = [
+        applications::are_checked(cx).then_some(Source::Applications),
+        polled.is_some().then_some(Source::Poll),
+        cx.status_findings.is_some().then_some(Source::Status),
+    ];
+    let departed = departed(cx, &run);
+    let screen = Screen {
+        checked: &Vec::from_iter(checked.into_iter().flatten()),
+        has_recovered: !cx.succeeded(),
+        is_repaired: live::recovered(cx),
+        has_connected: applications::has_connected(cx),
+        departed: departed.as_deref(),
     };
-    others.extend(of_status(cx).iter().filter(is_news).cloned());
-    if let Some((listing, _)) = backups::listing(cx) {
-        others.extend(merge(listing.warnings.iter().cloned()));
-    }
 
-    for diagnosis in others {
-        let warning = DiagnosedFinding::from(diagnosis.for_cluster(&cx.cluster_arg()));
-        if all.iter().all(|listed| listed.finding.says != warning.finding.says) {
-            all.push(warning);
-        }
-    }
-    // The page shows it as a note.
-    all.retain(|found| found.finding.id != FindingId::OlderFolder);
-    all
+    let detected = [
+        Source::Applications.of(applications::detect(cx)),
+        as_detected(&run),
+        Source::Poll.of(polled.unwrap_or_default()),
+        Source::Status.of(of_status(cx).to_vec()),
+        Source::Backups.of(listed.unwrap_or_default()),
+    ];
+    let all = worded(cx, &decide(detected.concat(), Occasion::Screen(screen)), &run);
+    // The page has a place of its own for this note.
+    all.into_iter().filter(|found| !found.diagnosis.is(Key::OLDER_FOLDER)).collect()
 }
 
-/// Whether newer information replaces a finding of the run, given that all members are up.
-fn is_outdated(cx: &Context, diagnosis: &Diagnosis) -> bool {
-    let has_recovered = !cx.succeeded() || is_repaired(cx, diagnosis);
-    let is_rechecked = cx.status_findings.is_some() && diagnosis.has_tag(Tag::Rechecked);
-    has_recovered
-        || is_rechecked
-        || has_newer_source(cx, diagnosis)
-        || is_due_to_older_folder(cx, diagnosis)
+fn as_detected(of_run: &[DiagnosedFinding]) -> Vec<Detected> {
+    let diagnoses = of_run.iter().map(|found| found.diagnosis.clone()).enumerate();
+    diagnoses.map(|(index, diagnosis)| Detected::new(Source::Run(index), diagnosis)).collect()
 }
 
-/// Whether a check has only found that the folder is out of date, or missed a member that has left.
-fn is_due_to_older_folder(cx: &Context, diagnosis: &Diagnosis) -> bool {
-    if !folder::is_older(cx) || live::status(cx).is_none() && !cx.succeeded() {
-        return false;
+/// A run's findings keep the wording of its log.
+fn worded(cx: &Context, findings: &Findings, of_run: &[DiagnosedFinding]) -> Vec<DiagnosedFinding> {
+    let word = |(source, diagnosis): (Source, &Diagnosis)| match source {
+        Source::Run(index) => of_run[index].clone(),
+        Source::Applications => diagnosis.clone().into(),
+        _ => diagnosis.clone().for_cluster(&cx.cluster_arg()).into(),
+    };
+    findings.with_sources().map(word).collect()
+}
+
+/// If the folder is known to be older than the cluster: the nodes of `findings` that have left it.
+fn departed(cx: &Context, findings: &[DiagnosedFinding]) -> Option<Vec<MemberName>> {
+    let is_polled = live::status(cx).is_some();
+    if !folder::is_older(cx) || !is_polled && !cx.succeeded() {
+        return None;
     }
-    let has_left =
-        |node: &MemberName| live::status(cx).is_some() && live::member(cx, node.as_str()).is_none();
-    diagnosis.id() == FindingId::OlderFile || diagnosis.node.as_ref().is_some_and(has_left)
-}
-
-/// Whether the polls, or the quicker check of the applications, keep this kind of finding current.
-fn has_newer_source(cx: &Context, diagnosis: &Diagnosis) -> bool {
-    let is_rechecked = applications::are_checked(cx) && ClientStatus::is_client_finding(diagnosis);
-    let is_polled = diagnosis.id() == FindingId::DatabaseNearlyFull && live::status(cx).is_some();
-    is_rechecked || is_polled
+    let nodes = findings.iter().filter_map(|found| found.diagnosis.node.clone());
+    Some(nodes.filter(|node| is_polled && live::member(cx, node.as_str()).is_none()).collect())
 }

@@ -115,7 +115,7 @@ fn for_state(cx: &Context) -> Vec<FixOffer> {
 }
 
 fn for_finding(cx: &Context, found: &Diagnosis) -> Vec<FixOffer> {
-    let is_note = found.has_tag(Tag::Cost) || found.has_tag(Tag::Informational);
+    let is_note = found.has_tag(Tag::Cost) || found.is_note();
     if is_note || (shows_failed_change(cx) && !found.is_blocker()) {
         return Vec::new();
     }

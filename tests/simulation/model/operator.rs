@@ -243,7 +243,7 @@ impl Operator {
             let nodes =
                 |change: &Change| change.nodes.iter().map(|node| self.file[*node]).collect();
             let described = reconcile::describe(cluster, &view.surveys, &plan);
-            self.report.costs = reconcile::costs(cluster, &view.assessment, &plan);
+            self.report.costs = reconcile::costs(cluster, &view.assessment, &plan).to_vec();
             self.report.plan = plan.changes.iter().map(nodes).zip(described).collect();
         }
         let approval = Approval::new(cluster, &view.surveys, &plan);

@@ -6,7 +6,7 @@ use crate::{
     cluster::MemberName,
     logic::{
         diagnose::evidence::{Evidence, FIREWALL, Scope, UnitState},
-        findings::{Diagnosis, FindingId, Key, Lead, Wording, placeholder},
+        findings::{Diagnosis, Key, Lead, Wording},
         plan::ChangeKind,
         steps::configure::env_file,
     },
@@ -80,7 +80,8 @@ impl Case<'_> {
             && self.state.node(name).is_some_and(|node| !self.serves(node))
             && finding.wording != Wording::LogLine
             && finding.fixes().is_empty();
-        let finding = Diagnosis { lead: Some(first.clone()), ..finding };
+        let mut finding = finding;
+        finding.lead = Some(first.clone());
         if first.source == FIREWALL && self.opens_firewall(name) {
             finding.with_remedy_of(Key::PATH_FIREWALL)
         } else if needs_restart {
@@ -89,48 +90,19 @@ impl Case<'_> {
             finding
         }
     }
+}
 
-    /// Returns the deferred findings that no cause covers. If a failure's leading difference is in an
-    /// edited file, the remedy for that file repairs the failure too.
-    pub(super) fn merge_deferred(self, causes: &mut [Diagnosis]) -> Vec<Diagnosis> {
-        let (edited, blocked): (Vec<_>, Vec<_>) =
-            self.deferred.iter().partition(|finding| finding.id() == FindingId::FileInTheWay);
-
-        let uncovered = blocked.into_iter().filter(|finding| !self.is_covered(finding, causes));
-        let mut unrelated: Vec<_> = uncovered.cloned().collect();
-
-        for finding in edited {
-            match causes.iter_mut().find(|cause| leads_with_edited_file(cause, finding)) {
-                Some(cause) => *cause = cause.clone().with_remedy_of(Key::NODE_DIFFERS_EDITED),
-                None => unrelated.push(finding.clone()),
-            }
+/// If a failure's leading difference is in an edited file, the remedy for that file repairs the
+/// failure too.
+pub(super) fn advise_moving_edits_aside(causes: &mut [Diagnosis], edited: &[Diagnosis]) {
+    for finding in edited {
+        if let Some(cause) = causes.iter_mut().find(|cause| cause.leads_with_file_of(finding)) {
+            *cause = cause.clone().with_remedy_of(Key::NODE_DIFFERS_EDITED);
         }
-        unrelated
-    }
-
-    /// Whether one of the `causes` already explains a deferred finding about a blocked connection.
-    fn is_covered(self, blocked: &Diagnosis, causes: &[Diagnosis]) -> bool {
-        let is_blocked_node = |name: &MemberName| blocked.node.as_ref() == Some(name);
-        let mut leads = causes.iter().filter_map(|cause| cause.lead.as_ref());
-        if leads.any(|lead| is_blocked_node(&lead.node)) {
-            return true;
-        }
-
-        let network = [FindingId::Path, FindingId::PeerPortClosed, FindingId::WrongRoute];
-        let has_network_cause =
-            causes.iter().any(|cause| network.iter().any(|id| cause.id() == *id));
-        has_network_cause && self.broken_pairs().iter().any(|(from, _)| is_blocked_node(&from.name))
     }
 }
 
 /// Formats differences as further evidence.
 pub(super) fn as_evidence(differences: &[Lead]) -> Vec<String> {
     differences.iter().map(|lead| format!("also on {}: {}", lead.node, lead.description)).collect()
-}
-
-/// Whether the leading difference of `cause` is in one of the files that `edited` lists.
-fn leads_with_edited_file(cause: &Diagnosis, edited: &Diagnosis) -> bool {
-    let Some(Lead { node, source, .. }) = &cause.lead else { return false };
-    let Some(files) = edited.value(placeholder::files) else { return false };
-    edited.node.as_ref() == Some(node) && files.split(", ").any(|file| file == source)
 }

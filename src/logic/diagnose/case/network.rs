@@ -12,8 +12,7 @@ use crate::{
 };
 
 /// The IDs of the survey's findings for an address that is missing, or belongs to another member.
-pub(super) const WRONG_ADDRESS_IDS: [FindingId; 2] =
-    [FindingId::AddressNotThere, FindingId::AddressTaken];
+const WRONG_ADDRESS_IDS: [FindingId; 2] = [FindingId::AddressNotThere, FindingId::AddressTaken];
 
 impl<'a> Case<'a> {
     /// Replaces the findings about broken `paths` with their causes, where those were seen.
@@ -34,14 +33,12 @@ impl<'a> Case<'a> {
                 .collect();
             if self.has_wrong_address(member) {
                 culprits.push(member);
-            } else if let Some(finding) = self.wrong_route(member, &peers) {
+            } else if let Some(mut finding) = self.wrong_route(member, &peers) {
                 // Attach the finding about the broken path, whose headline states the effect on the
                 // cluster.
                 let effect = paths.iter().find(|path| path.node == finding.node);
-                causes.push(match effect {
-                    Some(path) => Diagnosis { effect: Some(Box::new(path.clone())), ..finding },
-                    None => finding,
-                });
+                finding.effect = effect.cloned().map(Box::new);
+                causes.push(finding);
                 culprits.push(member);
             }
         }
@@ -159,7 +156,7 @@ impl<'a> Case<'a> {
         let evidence = affected.iter().filter_map(|peer| {
             Some(format!("ip route get {}: {}", peer.address, self.route(member, peer)?.line))
         });
-        Some(Diagnosis { evidence: evidence.collect(), ..finding })
+        Some(finding.with_evidence(evidence.collect()))
     }
 
     fn route(self, from: &Member, to: &Member) -> Option<&'a Route> {
@@ -204,9 +201,9 @@ impl<'a> Case<'a> {
         let members = self.cluster.members.iter();
         let targets = members.filter(|member| pairs().any(|(_, to)| to == member));
         let targets: Vec<_> = targets.map(|member| &member.name).collect();
-        Some(Diagnosis {
-            evidence,
-            ..found(Key::PEER_PORT_CLOSED, None, values!(nodes = list(&targets)))
-        })
+        Some(
+            found(Key::PEER_PORT_CLOSED, None, values!(nodes = list(&targets)))
+                .with_evidence(evidence),
+        )
     }
 }

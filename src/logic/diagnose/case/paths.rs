@@ -32,7 +32,8 @@ impl Case<'_> {
             ),
             _ => describe(name, problem, &failure, RESTART_COMMANDS)?,
         };
-        Some(Diagnosis { evidence: [vec![error], finding.evidence].concat(), ..finding })
+        let evidence = [vec![error], finding.evidence.clone()].concat();
+        Some(finding.with_evidence(evidence))
     }
 
     /// Explains why the task `title` has failed with `output`.
@@ -46,7 +47,7 @@ impl Case<'_> {
         self.evidence.get(name)?.path_problems.iter().find_map(|problem| {
             let error = output.iter().find(|line| problem.explains(line))?;
             let finding = describe(name, problem, &failure, "")?;
-            Some(Diagnosis { evidence: vec![super::excerpt(error)], ..finding })
+            Some(finding.with_evidence(vec![super::excerpt(error)]))
         })
     }
 

@@ -177,10 +177,10 @@ impl Case<'_> {
         let is_denied = error.to_lowercase().contains("permission denied");
         if is_denied && let Some(denial) = &evidence.selinux_denial {
             let data = self.cluster.data_dir.display();
-            return Some(Diagnosis {
-                evidence: vec![error.clone(), format!("SELinux: {denial}")],
-                ..found(Key::SELINUX_DENIAL, Some(name), values!(data = data))
-            });
+            return Some(
+                found(Key::SELINUX_DENIAL, Some(name), values!(data = data))
+                    .with_evidence(vec![error.clone(), format!("SELinux: {denial}")]),
+            );
         }
         self.explain_etcd_by_path(name, evidence, error)
     }

@@ -6,6 +6,7 @@ use crate::{
         observation::{MemberSeen, PathSeen},
     },
     logic::{
+        findings::{Occasion, Verdict, decide},
         plan::Change,
         record::Record,
         script::{Script, Task},
@@ -115,7 +116,10 @@ impl Scene {
             plan: Some(&self.plan),
             deferred: &self.deferred,
         };
-        case.explain(verify::findings(&self.state, &self.measurements))
+        let (reported, cut_off) = (self.state.diagnoses(), case.cut_off());
+        let verdict = Verdict { reported: &reported, cut_off: &cut_off, ..Verdict::default() };
+        let detected = case.detect(verify::findings(&self.state, &self.measurements));
+        decide(detected, Occasion::Verdict(verdict)).to_vec()
     }
 
     /// The only finding, as one text.

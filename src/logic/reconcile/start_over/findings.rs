@@ -1,7 +1,5 @@
 //! Tells the user what an earlier attempt has left, and what a setup does with it.
 
-use std::collections::BTreeSet;
-
 use super::{EarlierAttempt, Part, Surveys, keep::Hindrance};
 use crate::{
     cluster::MemberName,
@@ -10,7 +8,7 @@ use crate::{
         words::{count, list},
     },
     logic::{
-        findings::{Diagnosis, FindingId, Fix, Key, Variant, found, values},
+        findings::{Diagnosis, Fix, Key, Values, Variant, found, values, warning},
         plan::{ChangeKind, Content, Plan},
         reconcile::{Assessment, Inputs},
         script::{layout::LOCAL_UNIT_PATH, quote},
@@ -80,8 +78,9 @@ fn with_offers(finding: Diagnosis, attempt: &EarlierAttempt) -> Diagnosis {
         (Err(Hindrance::Fault(fault)), _) if !is_unused => {
             let Finding { says, cause, remedy, .. } = fault.finding();
             let values = values!(fault = format!("{says} {cause}"), steps = remedy);
-            let repair = Some(Box::new(Diagnosis::clone(fault)));
-            Diagnosis { repair, ..finding.with_variant(Variant::EARLIER_ATTEMPT_REPAIR, values) }
+            let mut finding = finding.with_variant(Variant::EARLIER_ATTEMPT_REPAIR, values);
+            finding.repair = Some(Box::new(Diagnosis::clone(fault)));
+            finding
         }
         (Err(Hindrance::OtherCertificates { command, expiry }), _) if !is_unused => match expiry {
             Some(expiry) => {
@@ -157,28 +156,6 @@ fn describe_part(Part { name, teardown, process, .. }: &Part) -> String {
     }
 }
 
-/// Makes the consent to start over cover the files that are in the way, so that it is the only one.
-pub fn merge_consents(findings: &mut Vec<Diagnosis>) {
-    let Some(index) = findings.iter().position(|f| f.id() == FindingId::EarlierAttempt) else {
-        return;
-    };
-    let mut attempt = findings.remove(index);
-
-    if let Some(Fix::StartOver { nodes, .. }) = attempt.named_fixes.first_mut() {
-        let is_covered = |f: &mut Diagnosis| matches!(f.fixes(), [Fix::MoveAside { .. }]);
-        let mut all = BTreeSet::from_iter(std::mem::take(nodes));
-        for covered in findings.extract_if(.., is_covered) {
-            attempt.evidence.push(covered.finding().says);
-            all.extend(covered.node);
-        }
-        nodes.extend(all);
-    } else {
-        // The other findings are about a setup that must not happen.
-        findings.clear();
-    }
-    findings.insert(0, attempt);
-}
-
 /// Reports what would start another etcd on the nodes of a new or an adopted cluster.
 pub(in crate::logic::reconcile) fn starters(
     assessment: &Assessment,
@@ -197,9 +174,8 @@ pub(in crate::logic::reconcile) fn starters(
     for (name, node) in surveys {
         let part = attempt.and_then(|attempt| attempt.parts.iter().find(|part| part.name == *name));
         for starter in starters_of_node(&node.facts, part) {
-            let finding = starter_finding(name, &starter);
             // Without an attempt, nothing shows that this etcd would use the cluster's ports.
-            findings.push(if attempt.is_some() { finding } else { finding.look() });
+            findings.push(starter_finding(name, &starter, attempt.is_some()));
         }
     }
     findings
@@ -211,7 +187,7 @@ fn dependents(surveys: &Surveys) -> Vec<Diagnosis> {
     for (name, node) in surveys {
         let starters = node.facts.obstacles.starters.iter();
         let dependents = starters.filter(|starter| matches!(starter, Starter::Dependent { .. }));
-        findings.extend(dependents.map(|starter| starter_finding(name, starter)));
+        findings.extend(dependents.map(|starter| starter_finding(name, starter, true)));
     }
     findings
 }
@@ -219,7 +195,8 @@ fn dependents(surveys: &Surveys) -> Vec<Diagnosis> {
 fn starters_of_node(facts: &Facts, part: Option<&Part>) -> Vec<Starter> {
     let mut starters = facts.obstacles.starters.clone();
     let Some(Part { teardown, process, .. }) = part else { return starters };
-    starters.retain(|found| !matches!(found, Starter::Unit(unit) if teardown.units.contains(unit)));
+    starters
+        .retain(|starter| !matches!(starter, Starter::Unit(unit) if teardown.units.contains(unit)));
 
     // Any other service may restart its etcd, or end with it.
     if starters.is_empty()
@@ -232,27 +209,44 @@ fn starters_of_node(facts: &Facts, part: Option<&Part>) -> Vec<Starter> {
     starters
 }
 
-fn starter_finding(name: &MemberName, starter: &Starter) -> Diagnosis {
-    let node = Some(name);
+fn starter_finding(name: &MemberName, starter: &Starter, stops: bool) -> Diagnosis {
     match starter {
         Starter::Command { path, first, last } => {
             let lines = if first == last { first.to_string() } else { format!("{first},{last}") };
-            found(Key::ETCD_STARTER, node, values!(path = quote(path), line = first, lines = lines))
+            node_finding(
+                Key::ETCD_STARTER,
+                name,
+                stops,
+                values!(path = quote(path), line = first, lines = lines),
+            )
         }
-        Starter::Supervisor { path, line } => {
-            found(Key::ETCD_STARTER_SUPERVISOR, node, values!(path = path, line = line))
+        Starter::Supervisor { path, line } => node_finding(
+            Key::ETCD_STARTER_SUPERVISOR,
+            name,
+            stops,
+            values!(path = path, line = line),
+        ),
+        Starter::Unit(unit) => {
+            node_finding(Key::ETCD_STARTER_UNIT, name, stops, values!(unit = quote(unit)))
         }
-        Starter::Unit(unit) => found(Key::ETCD_STARTER_UNIT, node, values!(unit = quote(unit))),
-        Starter::Loop(pid) => found(Key::ETCD_STARTER_LOOP, node, values!(pid = pid)),
+        Starter::Loop(pid) => node_finding(Key::ETCD_STARTER_LOOP, name, stops, values!(pid = pid)),
         Starter::Dependent { unit, etcd_unit } => match unit.rsplit('.').next() {
             Some("timer" | "path" | "socket") => {
-                found(Key::ETCD_STARTER_TIMER, node, values!(unit = quote(unit)))
+                node_finding(Key::ETCD_STARTER_TIMER, name, stops, values!(unit = quote(unit)))
             }
-            _ => {
-                found(Key::ETCD_STARTER_DEPENDENT, node, values!(unit = unit, subject = etcd_unit))
-            }
+            _ => node_finding(
+                Key::ETCD_STARTER_DEPENDENT,
+                name,
+                stops,
+                values!(unit = unit, subject = etcd_unit),
+            ),
         },
     }
+}
+
+fn node_finding<V>(key: Key<V>, node: &MemberName, stops: bool, values: Values<V>) -> Diagnosis {
+    let report = if stops { found } else { warning };
+    report(key, Some(node), values)
 }
 
 /// Names each unit and process that a setup stops, and all data that it renames.
@@ -288,7 +282,7 @@ pub(in crate::logic::reconcile) fn cost(
     } else {
         Key::REPLACES_ETCD
     };
-    Some(Diagnosis { evidence, ..found(key, None, values!()) })
+    Some(found(key, None, values!()).with_evidence(evidence))
 }
 
 /// What is stopped and renamed on a node; `None` if nothing is.

@@ -8,9 +8,8 @@ use crate::{
         Address, Cluster, ClusterId, Login, Member, MemberName,
         file::etcd::{is_absolute_path, unsafe_path_char},
     },
-    event::Severity,
     logic::{
-        findings::{Diagnosis, FindingId, Keep, KeptSettings, KeptVersion, Key},
+        findings::{Diagnosis, Keep, KeptSettings, KeptVersion, Key},
         reconcile::{
             self, Assessment, Inputs,
             existing::serving_member,
@@ -140,13 +139,14 @@ fn can_work(inputs: Inputs<'_>, surveys: &Surveys, keep: &Keep) -> bool {
     let inputs = Inputs { request: &request, ..inputs };
     let assessment = Assessment::as_found(inputs, &mut surveys);
     let plan = assessment.plan();
-    let mut findings = reconcile::findings(inputs, &assessment, &surveys, &plan, true);
-    // The same page reports these, and starting over has to wait for them too.
-    findings.retain(|finding| finding.id() != FindingId::EtcdStarter);
-    if keep.settings.data_dir.is_some() {
-        findings.retain(|finding| !finding.is(Key::OTHER_DATA_DIR));
-    }
-    plan.blocker.is_none() && findings.iter().all(|finding| finding.severity != Severity::Stop)
+    let findings = reconcile::findings(inputs, &assessment, &surveys, &plan, true);
+    let prevents_keeping = |finding: &Diagnosis| {
+        // The same page reports the starters, and starting over has to wait for them too.
+        finding.is_blocker()
+            && !finding.is(Key::ETCD_STARTER)
+            && !(finding.is(Key::OTHER_DATA_DIR) && keep.settings.data_dir.is_some())
+    };
+    plan.blocker.is_none() && !findings.iter().any(prevents_keeping)
 }
 
 /// The members' common data directory, if quorate's unit can use it. A takeover moves the data out

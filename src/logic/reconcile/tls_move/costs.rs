@@ -30,7 +30,7 @@ pub(in crate::logic::reconcile) fn of_plan(
         format!("They trust {}, and present a certificate from it", cluster.tls.ca.display()),
     ];
 
-    let mut costs = vec![Diagnosis { evidence, ..found(Key::TLS_OUTAGE, None, values!()) }];
+    let mut costs = vec![found(Key::TLS_OUTAGE, None, values!()).with_evidence(evidence)];
     if assessment.v2_api.is_on() {
         costs.push(found(Key::V2_KEYS_LOST, None, values!()));
     }

@@ -13,7 +13,7 @@ use crate::{
     cluster::{Cluster, Member, MemberId, MemberName, firewall::Network},
     event::words,
     logic::{
-        findings::{Diagnosis, Key, found, values},
+        findings::{Diagnosis, Key, found, values, warning},
         script::quote,
         side_ports,
         steps::{NodeContext, SurveyedNode},
@@ -162,8 +162,8 @@ fn blocked_finding(
         sources = sources_with_ports(&blocked.rules),
         commands = commands
     );
-    let finding = found(key, Some(node), values);
-    if blocked.stops_run { finding } else { finding.look() }
+    let report = if blocked.stops_run { found } else { warning };
+    report(key, Some(node), values)
 }
 
 fn with_source(rule: Rule, source: Network) -> Rule {

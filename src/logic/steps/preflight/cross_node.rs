@@ -6,7 +6,7 @@ use super::network;
 use crate::{
     base::units::age,
     cluster::{Cluster, EtcdVersion, MemberName, fault_tolerance, kubeadm},
-    event::{Severity, words},
+    event::words,
     logic::{
         findings::{self, Diagnosis, Key, values},
         steps::{Operation, SurveyedNode, firewall},
@@ -96,11 +96,8 @@ fn check_skew(name: &MemberName, ahead_ms: i64) -> Option<Diagnosis> {
     let direction = if ahead_ms > 0 { "ahead of" } else { "behind" };
     let seconds = format!("{}.{}", skew_ms / 1000, skew_ms % 1000 / 100);
     let values = values!(seconds = seconds, direction = direction);
-    let mut finding = findings::found(Key::CLOCK_SKEW, Some(name), values);
-    if skew_ms > MAX_SKEW_MS {
-        finding.severity = Severity::Stop;
-    }
-    Some(finding)
+    let report = if skew_ms > MAX_SKEW_MS { findings::blocker } else { findings::found };
+    Some(report(Key::CLOCK_SKEW, Some(name), values))
 }
 
 /// Gives a machine its own SSH host keys. sshd reads them for each new connection.
@@ -248,6 +245,7 @@ fn check_reboots(
 mod tests {
     use super::*;
     use crate::cluster::{Release, file::tests::lab};
+    use crate::event::Severity;
 
     /// Checks five fresh machines after applying `change` to each one's facts.
     fn found(change: impl Fn(&str, &mut Facts)) -> Vec<(String, Severity)> {
@@ -262,7 +260,7 @@ mod tests {
         let nodes = cluster.members.iter().map(facts).collect();
         check_across_nodes(&cluster, &nodes)
             .into_iter()
-            .map(|finding| (finding.finding().says, finding.severity))
+            .map(|finding| (finding.finding().says, finding.severity()))
             .collect()
     }
 

@@ -2,12 +2,11 @@
 
 use std::{collections::BTreeMap, net::IpAddr};
 
-use super::node_finding;
 use crate::{
     cluster::{CLIENT_PORT, Cluster, Member, MemberName, PEER_PORT},
     event::words::list,
     logic::{
-        findings::{Diagnosis, Key, found, values},
+        findings::{Diagnosis, Key, found, values, warning},
         steps::{NodeContext, NodeInputs, SurveyedNode},
         survey::facts::PortState,
     },
@@ -49,9 +48,9 @@ fn check_port(cluster: &Cluster, nodes: &Surveys, port: u16) -> Option<Diagnosis
     }
 
     targets.dedup();
-    let finding = found(Key::PORT_FILTERED, None, values!(port = port, nodes = list(&targets)));
-    let finding = Diagnosis { evidence, ..finding };
-    Some(if stops { finding } else { finding.look() })
+    let report = if stops { found } else { warning };
+    let values = values!(port = port, nodes = list(&targets));
+    Some(report(Key::PORT_FILTERED, None, values).with_evidence(evidence))
 }
 
 /// The only member whose client port Verify tests from the node `name`.
@@ -77,7 +76,7 @@ fn check_large_packets(cluster: &Cluster, nodes: &Surveys) -> Option<Diagnosis> 
     if evidence.is_empty() {
         return None;
     }
-    Some(Diagnosis { evidence, ..found(Key::LARGE_PACKETS_LOST, None, values!()) })
+    Some(found(Key::LARGE_PACKETS_LOST, None, values!()).with_evidence(evidence))
 }
 
 /// Finds a source address that the peers would refuse. `addresses` and `names` are those in the
@@ -98,11 +97,11 @@ pub fn check_source(
         cluster.members.iter().filter(|peer| refused_source(node, peer, addresses) == Some(source));
     let peers = list(&peers.map(|peer| &peer.name).collect::<Vec<_>>());
     let anomaly = format!("sends traffic for {peers} from {source}, not from {}", member.address);
-    let finding =
-        node_finding(node, Key::WRONG_ROUTE_SOURCE, values!(anomaly = anomaly, address = source));
+    let values = values!(anomaly = anomaly, address = source);
 
     let stops = is_first_setup(inputs) && !may_be_accepted(node, source, names);
-    Some(if stops { finding } else { finding.look() })
+    let report = if stops { found } else { warning };
+    Some(report(Key::WRONG_ROUTE_SOURCE, Some(&member.name), values))
 }
 
 /// The address from which the node connects to `peer`, if it is not among the `certified` ones.

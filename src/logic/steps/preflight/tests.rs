@@ -31,7 +31,7 @@ fn findings_with(inputs: &NodeInputs, change: impl FnOnce(&mut Facts)) -> Vec<(S
     let node = NodeContext { cluster: &cluster, member: m, files: &files, facts: &f, inputs };
     let findings = check_node(&node, &install::tasks(&node));
     assert!(findings.iter().all(|finding| finding.finding().says.starts_with("icc-etcd-1 ")));
-    findings.into_iter().map(|finding| (finding.id().to_owned(), finding.severity)).collect()
+    findings.into_iter().map(|finding| (finding.id().to_owned(), finding.severity())).collect()
 }
 
 #[test]
@@ -189,7 +189,7 @@ fn another_source_address_stops_a_setup_only_if_no_name_can_cover_it() {
         let node = NodeContext { cluster: &cluster, member, files: &files, facts: &facts, inputs };
 
         let found = network::check_source(&node, &[certified], &[name.to_owned()]);
-        assert_eq!(found.map(|finding| finding.severity), expected, "{name} {output}");
+        assert_eq!(found.map(|finding| finding.severity()), expected, "{name} {output}");
     }
 }
 

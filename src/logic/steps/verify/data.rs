@@ -101,18 +101,7 @@ impl<'a> Comparison<'a> {
         let line = |(name, data): &(&MemberName, DataHash)| {
             format!("{name}: hash {} at revision {}", data.hash, data.revision)
         };
-        Some(Diagnosis { evidence: self.hashes.iter().map(line).collect(), ..finding })
-    }
-}
-
-/// Makes the alarm CORRUPT the effect of the members' different data, whose remedy clears it too.
-pub fn merge_with_alarm(found: &mut Vec<Diagnosis>) {
-    if !found.iter().any(|finding| finding.is(Key::DATA_DIFFERS)) {
-        return;
-    }
-    let alarm = found.extract_if(.., |finding| finding.is(Key::ALARM_CORRUPT)).last();
-    for finding in found.iter_mut().filter(|finding| finding.is(Key::DATA_DIFFERS)) {
-        finding.effect = alarm.clone().map(Box::new);
+        Some(finding.with_evidence(self.hashes.iter().map(line).collect()))
     }
 }
 

@@ -22,7 +22,7 @@ const MAX_FSYNC_P99_US: u64 = 10_000;
 /// A 99th percentile is meaningless with fewer samples. A new member has about a dozen.
 const MIN_FSYNC_SAMPLES: u64 = 100;
 
-/// Returns the problems found by verification. It passed if none has [`Severity::Stop`].
+/// Returns the problems found by verification. It passed if none is a blocker, and no request failed.
 pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis> {
     let Some(started) = &state.started else { return Vec::new() };
     let members = || state.nodes.iter().filter(|node| !node.is_outside());
@@ -40,6 +40,7 @@ pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis>
     };
 
     let mut found = Vec::new();
+    let mut has_failed_request = false;
     for node in members() {
         let name = &node.plan.name;
         if let Some(status) = &node.member {
@@ -53,6 +54,9 @@ pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis>
             if !is_cut_off(name) {
                 found.extend(check_read(name, status));
             }
+        } else if measurements.get(name).is_some_and(|measured| measured.failure.is_some()) {
+            // The request's error leads to a diagnosis of its own.
+            has_failed_request |= !is_explained(state, name);
         } else if !is_explained(state, name) {
             found.push(findings::found(Key::NO_ANSWER_UNEXPLAINED, Some(name), values!()));
         }
@@ -63,11 +67,14 @@ pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis>
     found.extend(alarms(state));
     found.extend(slow_disks(state, measurements));
     found.extend(no_leader);
-    found.extend(check_auth(state, &found));
-    if any_member_reports(state, Marker::OldCa) {
-        found.push(findings::found(Key::OLD_CA, None, values!()));
-    }
+    let is_healthy = !has_failed_request && !found.iter().any(Diagnosis::is_blocker);
+    found.extend(check_auth(state, is_healthy));
     found
+}
+
+/// Whether a member has refused this computer's certificate, because it is from a new CA.
+pub fn was_refused(state: &RunState) -> bool {
+    any_member_reports(state, Marker::OldCa)
 }
 
 /// Whether an earlier finding explains why the member did not respond.
@@ -115,11 +122,10 @@ pub(super) fn any_member_reports(state: &RunState, marker: Marker) -> bool {
     members.any(|member| marker.is_on(member))
 }
 
-fn check_auth(state: &RunState, found: &[Diagnosis]) -> Option<Diagnosis> {
+fn check_auth(state: &RunState, is_healthy: bool) -> Option<Diagnosis> {
     if has_key_access(state) {
         return None;
     }
-    let is_healthy = found.iter().all(|f| f.severity != Severity::Stop);
     let key = if is_healthy { Key::ETCD_USERS_HEALTHY } else { Key::ETCD_USERS };
     Some(findings::found(key, None, values!()))
 }

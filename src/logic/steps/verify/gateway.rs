@@ -30,7 +30,7 @@ pub fn finding<'a>(nodes: impl Iterator<Item = &'a Facts>) -> Option<Diagnosis> 
         let (name, error) =
             users().find_map(|user| Some((&user.name, user.roles.as_ref().err()?)))?;
         let finding = found(Key::GATEWAY_ROLE_UNKNOWN, None, values!(user = quote(name)));
-        return Some(Diagnosis { evidence: vec![error.clone()], ..finding });
+        return Some(finding.with_evidence(vec![error.clone()]));
     }
 
     let key = if with_roles.contains_key("root") {
@@ -45,7 +45,7 @@ pub fn finding<'a>(nodes: impl Iterator<Item = &'a Facts>) -> Option<Diagnosis> 
     let evidence = with_roles.iter().map(|(name, roles)| {
         format!("the gateway's user {name} has the role {}", roles.join(", "))
     });
-    Some(Diagnosis { evidence: evidence.collect(), ..found(key, None, values) })
+    Some(found(key, None, values).with_evidence(evidence.collect()))
 }
 
 #[cfg(test)]

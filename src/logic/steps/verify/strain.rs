@@ -225,7 +225,7 @@ impl InspectedMember<'_> {
             }
             found(Key::SLOW_MACHINE, Some(name), values!())
         };
-        Some(Diagnosis { evidence: sign.into_iter().collect(), ..finding })
+        Some(finding.with_evidence(sign.into_iter().collect()))
     }
 }
 
@@ -268,7 +268,7 @@ pub fn network_finding(members: &[InspectedMember<'_>]) -> Option<Diagnosis> {
     let [source, target] = *pairs.first()?;
     let address = calm.iter().find(|member| member.name == target)?.ip;
     let values = values!(nodes = between, source = source, address = address);
-    Some(Diagnosis { evidence, ..found(Key::SLOW_NETWORK, None, values) })
+    Some(found(Key::SLOW_NETWORK, None, values).with_evidence(evidence))
 }
 
 #[cfg(test)]

@@ -191,7 +191,7 @@ fn one_member_that_differs_is_found() {
         let findings = findings_of(&state);
         let found: Vec<_> = findings.iter().map(Diagnosis::id).collect();
         assert_eq!(&found, ids);
-        assert!(findings.iter().all(|finding| finding.severity == Severity::Stop));
+        assert!(findings.iter().all(|finding| finding.severity() == Severity::Stop));
     }
 }
 
@@ -263,7 +263,7 @@ fn authentication_is_only_a_warning_but_prevents_drills() {
     let with_users = state(|_, seen| Marker::AuthEnabled.add_to(seen));
     assert!(may_drill(&with_users).is_err());
     let found = findings_of(&with_users);
-    let found: Vec<_> = found.iter().map(|f| (f.id(), f.severity)).collect();
+    let found: Vec<_> = found.iter().map(|f| (f.id(), f.severity())).collect();
     assert_eq!(found, [("etcd-users", Severity::Look)]);
     let without_gateway = state(|_, seen| Marker::NoGateway.add_to(seen));
     assert_eq!(findings_of(&without_gateway), []);
@@ -376,7 +376,7 @@ fn a_member_that_is_cut_off_is_one_problem() {
         finding.finding().says.starts_with(&format!("{} and the other members", alone.name)),
         "{found:?}"
     );
-    assert_eq!(finding.severity, Severity::Stop);
+    assert_eq!(finding.severity(), Severity::Stop);
 }
 
 #[test]

@@ -6,7 +6,7 @@ use crate::{
     event::Intent,
     logic::{
         diagnose::case::{Case, failed_task, needs_evidence},
-        findings::{Diagnosis, FindingId, Fix, Key},
+        findings::{Diagnosis, Findings, Key, LostQuorum, Occasion, Source, Verdict, decide},
         plan::Reason,
         record::{Detail, Entry},
     },
@@ -37,10 +37,10 @@ impl Coordinator {
         is_collecting
     }
 
-    /// Whether a worker has only run into the unusable certificate that Preflight has reported.
-    pub(super) fn repeats_local_fault(&self, entry: &Entry) -> bool {
+    /// Whether `entry` is a worker's finding that an earlier one explains.
+    pub(super) fn is_explained(&self, entry: &Entry) -> bool {
         let Some(Detail::Diagnosis(found)) = entry.detail.as_deref() else { return false };
-        found.is(Key::CERTIFICATE_UNUSABLE_VERIFY) && self.state.has_local_fault()
+        decide([found.clone()], Occasion::Step { reported: &self.state.diagnoses() }).is_empty()
     }
 
     /// A member's machine that cannot be reached may be gone for good.
@@ -62,22 +62,12 @@ impl Coordinator {
     }
 
     /// Adds the causes of the run's failures to the verdict's findings.
-    pub(super) fn explain(&mut self, verdict: Vec<Diagnosis>) -> Vec<Diagnosis> {
+    pub(super) fn explain(&mut self, verdict: Vec<Diagnosis>) -> Findings {
         let evidence = self.run.evidence.take().unwrap_or_default();
         let deferred = std::mem::take(&mut self.deferred);
 
         // Only `up` has tried to apply its plan.
         let untried = if self.config.intent == Intent::Up { None } else { self.overview.as_ref() };
-        // Preflight has reported the unfinished move. Any other remedy would be refused until it ends.
-        if untried.is_some_and(|overview| overview.assessment.is_in_tls_move()) {
-            return Vec::new();
-        }
-
-        // The same goes for a repair that has to come first.
-        if self.state.diagnoses().iter().any(|found| found.is(Key::REPAIR_FIRST)) {
-            return Vec::new();
-        }
-
         let case = Case {
             cluster: &self.config.cluster,
             state: &self.state,
@@ -87,35 +77,36 @@ impl Coordinator {
             plan: untried.map(|overview| &overview.plan),
             deferred: &deferred,
         };
-        self.without_refused_advice(case.explain(verdict))
+        let mut detected = case.detect(verdict);
+
+        let in_tls_move = untried.filter(|overview| overview.assessment.is_in_tls_move());
+        // The Preflight of `members` reports nothing, so the move is not yet known as the cause.
+        if self.config.intent == Intent::Members && !detected.is_empty() {
+            let explain =
+                |overview: &Overview| overview.explain(&self.config, Reason::TlsMoveUnfinished);
+            detected.extend(Source::Precondition.of(in_tls_move.map(explain)));
+        }
+
+        let lost = self.lost_quorum();
+        let verdict = Verdict {
+            reported: &self.state.diagnoses(),
+            is_in_tls_move: in_tls_move.is_some(),
+            cut_off: &case.cut_off(),
+            lost_quorum: lost
+                .as_ref()
+                .map(|(finding, without_data)| LostQuorum { finding, without_data }),
+        };
+        decide(detected, Occasion::Verdict(verdict))
     }
 
-    /// Members can rejoin only if a quorum still has its data. Otherwise, a single finding replaces
-    /// the advice for each of them.
-    fn without_refused_advice(&self, mut causes: Vec<Diagnosis>) -> Vec<Diagnosis> {
+    /// If a quorum has lost its data: the finding about that, and the nodes without data.
+    fn lost_quorum(&self) -> Option<(Diagnosis, Vec<MemberName>)> {
         let reason = Reason::QuorumDataLost;
-        let is_lost = |overview: &&Overview| {
+        let overview = self.overview.as_ref().filter(|overview| {
             overview.plan.blocker == Some(reason) || overview.plan.survivor().is_some()
-        };
-        let Some(overview) = self.overview.as_ref().filter(is_lost) else { return causes };
-
-        let count = causes.len();
-        let has_no_data = |cause: &Diagnosis| {
-            let node = cause.node.as_ref().and_then(|name| overview.surveys.get(name));
-            node.is_some_and(|node| node.facts.data.is_none())
-        };
-        let symptoms =
-            [FindingId::NoAnswer, FindingId::ExistingButFresh, FindingId::MemberWasWiped];
-        causes.retain(|cause| {
-            let is_symptom = has_no_data(cause) && symptoms.iter().any(|id| cause.id() == *id);
-            !is_symptom && !cause.fixes().iter().any(|fix| matches!(fix, Fix::MoveAside { .. }))
-        });
-
-        let lost = overview.explain(&self.config, reason);
-        if causes.len() < count && self.state.findings.iter().all(|earlier| earlier.id != lost.id())
-        {
-            causes.insert(0, lost);
-        }
-        causes
+        })?;
+        let without_data = overview.surveys.iter().filter(|(_, node)| node.facts.data.is_none());
+        let without_data = without_data.map(|(name, _)| name.clone()).collect();
+        Some((overview.explain(&self.config, reason), without_data))
     }
 }

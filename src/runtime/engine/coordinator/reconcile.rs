@@ -119,7 +119,7 @@ impl Coordinator {
         if assessment.request.scope != Scope::WholeFile && !deferred.is_empty() {
             self.run.defers_changes = true;
             let finding = found(Key::PENDING_CHANGES, None, values!());
-            self.emit(Diagnosis { evidence: clauses(&deferred), ..finding });
+            self.emit(finding.with_evidence(clauses(&deferred)));
         }
         self.run.defers_changes |=
             matches!(assessment.request.scope, Scope::Database | Scope::Files);
@@ -138,9 +138,7 @@ impl Coordinator {
             self.pause_before(first, 0);
         }
 
-        for finding in reconcile::costs(&self.config.cluster, assessment, plan) {
-            self.emit(finding);
-        }
+        self.report(reconcile::costs(&self.config.cluster, assessment, plan));
     }
 
     /// Begins the next survey or round if all nodes are idle. False if there is none.

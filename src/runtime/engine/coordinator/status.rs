@@ -5,7 +5,7 @@ use std::{sync::Arc, thread};
 use super::Coordinator;
 use crate::{
     event::{Ended, Intent},
-    logic::findings::{Diagnosis, FindingId, Fix, Tag},
+    logic::findings::{Occasion, decide},
 };
 
 impl Coordinator {
@@ -33,11 +33,11 @@ impl Coordinator {
         };
 
         // The panic hook has already reported any panic.
-        let mut findings = query.join().unwrap_or_default();
+        let of_status = query.join().unwrap_or_default();
         let reported = self.state.diagnoses();
-        findings.retain(|finding| !reported.iter().any(|own| supersedes(own, finding)));
-        let needs_attention = findings.iter().any(|finding| !finding.has_tag(Tag::Informational));
-        self.emit_all(findings.into_iter().map(Diagnosis::look));
+        let findings = decide(of_status, Occasion::StatusInRun { reported: &reported });
+        let needs_attention = findings.need_attention();
+        self.report(findings);
 
         if self.config.intent == Intent::Check && ended == Ended::Well && needs_attention {
             Ended::WithFindings
@@ -45,26 +45,4 @@ impl Coordinator {
             ended
         }
     }
-}
-
-/// Whether the run's `own` finding says the same as one of `status`, or knows better.
-fn supersedes(own: &Diagnosis, of_status: &Diagnosis) -> bool {
-    let is_same_node = own.node == of_status.node;
-    if own.id() == of_status.id() {
-        return is_same_node || own.node.is_none() || of_status.node.is_none();
-    }
-
-    if own.id() == FindingId::RepairFirst {
-        return of_status.is_blocker();
-    }
-
-    if of_status.id() == FindingId::OlderFolder {
-        return own.id() == FindingId::OlderFile;
-    }
-
-    let refuses_up = own.id() == FindingId::OlderFile || own.id() == FindingId::KeyNotHere;
-    (refuses_up && of_status.fixes().contains(&Fix::Up))
-        || (is_same_node
-            && of_status.id() == FindingId::NotAMember
-            && own.id() != FindingId::NoWayIn)
 }

@@ -118,5 +118,5 @@ pub(crate) fn unusable_certificate(node: &MemberName, reason: &str) -> Diagnosis
 /// etcd stopped or restarted during verification. `unit` is systemd's status output.
 pub(crate) fn restarted(node: &MemberName, unit: &str) -> Diagnosis {
     let evidence = unit.lines().map(str::to_owned).collect();
-    Diagnosis { evidence, ..found(Key::RESTARTED, Some(node), values!()) }
+    found(Key::RESTARTED, Some(node), values!()).with_evidence(evidence)
 }

@@ -10,9 +10,9 @@ use itertools::Itertools;
 use crate::{
     base::units::{TimeStyle, utc_time},
     cluster::{Member, MemberName},
-    event::{Severity, words::all},
+    event::words::all,
     logic::{
-        findings::{Diagnosis, Key, Variant, found, values},
+        findings::{Diagnosis, Key, Variant, found, values, warning},
         steps::{NodeContext, SurveyedNode, preflight::network},
     },
     pki::{Bundle, Check, Need, Requirement, Verdict, extra_names, inspect::BadBundle},
@@ -140,8 +140,7 @@ fn missing_extra_names(config: &RunConfig) -> Option<Diagnosis> {
 fn missing_client_addresses(config: &RunConfig) -> Option<Diagnosis> {
     let addresses = config.vault.uncertified_client_addresses()?;
     let values = values!(addresses = addresses);
-    let finding = found(Key::CLIENT_ADDRESS_NOT_CERTIFIED, None, values);
-    Some(if config.is_mutating() { finding } else { finding.look() })
+    Some(found(Key::CLIENT_ADDRESS_NOT_CERTIFIED, None, values))
 }
 
 fn member_problems(
@@ -229,7 +228,7 @@ impl Problem {
 
     /// A new CA brings new certificates. Only an expired one is more urgent than a CA that expires.
     fn is_covered_by(&self, ca: &Diagnosis) -> bool {
-        self.check == Some(Check::Dates) && (self.is_warning || ca.severity == Severity::Stop)
+        self.check == Some(Check::Dates) && (self.is_warning || ca.is_blocker())
     }
 
     /// Only the finding about a member's certificate names the `owners`.
@@ -252,12 +251,14 @@ impl Problem {
             Usage::Client => client_key,
         };
 
-        let mut finding =
-            found(key, node, values!(owners = owners, reason = self.reason, remedy = self.remedy));
+        let report = if self.is_warning { warning } else { found };
+        let finding =
+            report(key, node, values!(owners = owners, reason = self.reason, remedy = self.remedy));
         if self.is_due && self.check == Some(Check::Dates) {
-            finding = finding.with_variant(Variant::CERTIFICATE_DATES_DUE, values!());
+            finding.with_variant(Variant::CERTIFICATE_DATES_DUE, values!())
+        } else {
+            finding
         }
-        if self.is_warning { finding.look() } else { finding }
     }
 }
 
@@ -310,7 +311,7 @@ mod tests {
                 );
                 assert_eq!(finding.finding().cause, cause);
                 assert!(finding.finding().remedy.starts_with(remedy), "{finding:?}");
-                assert_eq!(finding.severity, Severity::Stop);
+                assert!(finding.is_blocker());
                 assert!(explain(finding.id()).is_some());
             }
         }

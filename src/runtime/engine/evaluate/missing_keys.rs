@@ -31,6 +31,5 @@ pub(super) fn finding(
 
     let names: Vec<_> =
         missing.iter().map(|path| path.file_name().unwrap_or_default().display()).collect();
-    let finding = found(Key::KEY_NOT_HERE, None, values!(files = list(&names)));
-    Some(if config.is_mutating() { finding } else { finding.look() })
+    Some(found(Key::KEY_NOT_HERE, None, values!(files = list(&names))))
 }

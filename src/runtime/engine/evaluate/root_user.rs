@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::{
     cluster::MemberName,
     logic::{
-        findings::{Diagnosis, Key, found, values},
+        findings::{Diagnosis, Key, found, values, warning},
         plan::Access,
         steps::SurveyedNode,
     },
@@ -15,16 +15,14 @@ use crate::{
 
 type Surveys = BTreeMap<MemberName, SurveyedNode>;
 
-/// A run that only reads gets warnings instead of refusals.
 pub(super) fn finding(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
-    let finding = if config.vault.has_root_user() {
+    if config.vault.has_root_user() {
         unusable(config)
     } else {
         only_on_nodes(surveys)
             .or_else(|| check_gateway_user_change(config, surveys))
             .or_else(|| restored_without_root(config))
-    };
-    finding.map(|finding| if config.is_mutating() { finding } else { finding.look() })
+    }
 }
 
 /// Checks the pair on this computer.
@@ -43,7 +41,7 @@ fn unusable(config: &RunConfig) -> Option<Diagnosis> {
     let worst = rows.max_by_key(|row| row.verdict)?;
     match worst.verdict {
         Verdict::Ok => None,
-        Verdict::Look => Some(report(&worst.says).look()),
+        Verdict::Look => Some(warning(Key::ROOT_USER_UNUSABLE, None, values!(reason = worst.says))),
         Verdict::Wrong => Some(report(&worst.says)),
     }
 }

@@ -14,7 +14,7 @@ use crate::{
     event::{By, Remedy, RunEvent, Step, StepOutcome, TaskOutcome},
     logic::{
         diagnose::evidence::Evidence,
-        findings::{Diagnosis, Key, found, values},
+        findings::{Key, found, values},
         reconcile::{Approval, Assessment, address::old_address, tasks},
         record::{
             Detail, Entry,
@@ -482,7 +482,7 @@ impl RunProgress {
         }
 
         let finding = found(Key::NOT_REVIEWED, None, values!());
-        let finding = Entry::from(Diagnosis { evidence, ..finding });
+        let finding = Entry::from(finding.with_evidence(evidence));
         [finding].into_iter().chain(self.end_step(node, StepOutcome::Failed)).collect()
     }
 

@@ -98,7 +98,7 @@ fn check_download(
     match inputs.relayed_archive.as_ref().map(|archive| &archive.file) {
         Some(Ok(_)) => {
             let relayed = found(Key::RELEASE_RELAYED, Some(name), values!(version = version));
-            return Some(Diagnosis { evidence: vec![error.to_owned()], ..relayed });
+            return Some(relayed.with_evidence(vec![error.to_owned()]));
         }
         Some(Err(local_error)) => {
             finding.evidence.push(format!("on this computer: {local_error}"));

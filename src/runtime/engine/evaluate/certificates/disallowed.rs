@@ -50,7 +50,7 @@ fn in_file(config: &RunConfig, restriction: &Restriction) -> Option<Diagnosis> {
     let value = value_in_file(config, restriction)?;
     let evidence = local_evidence(config, restriction, value)?;
     let values = values!(flag = restriction.flag, value = value);
-    Some(Diagnosis { evidence, ..found(Key::CERTIFICATE_NOT_ALLOWED, None, values) })
+    Some(found(Key::CERTIFICATE_NOT_ALLOWED, None, values).with_evidence(evidence))
 }
 
 /// Members restart one at a time, so the first one with a new restriction must also accept the
@@ -75,7 +75,7 @@ fn on_nodes(config: &RunConfig, restriction: &Restriction, surveys: &Surveys) ->
     }
 
     let values = values!(flag = restriction.flag, value = value);
-    Some(Diagnosis { evidence, ..found(Key::CERTIFICATE_NOT_ALLOWED_ON_NODES, None, values) })
+    Some(found(Key::CERTIFICATE_NOT_ALLOWED_ON_NODES, None, values).with_evidence(evidence))
 }
 
 /// A restriction in a node's own settings is in no plan. Once it is gone there, it lasts until a restart.
@@ -114,7 +114,7 @@ fn outside_file(
         variable = variable,
         nodes = list(&members)
     );
-    Some(Diagnosis { evidence, ..found(Key::CERTIFICATE_NOT_ALLOWED_OWN_SETTING, None, values) })
+    Some(found(Key::CERTIFICATE_NOT_ALLOWED_OWN_SETTING, None, values).with_evidence(evidence))
 }
 
 /// Members that already refuse each other have a quorum only until one of them restarts.
@@ -136,7 +136,7 @@ fn on_running_members(
     let value = refusing.find_map(|facts| restriction.running_value(facts))?;
     let evidence = local_evidence(config, restriction, value)?;
     let values = values!(flag = restriction.flag, value = value);
-    Some(Diagnosis { evidence, ..found(Key::CERTIFICATE_NOT_ALLOWED_IN_FORCE, None, values) })
+    Some(found(Key::CERTIFICATE_NOT_ALLOWED_IN_FORCE, None, values).with_evidence(evidence))
 }
 
 /// Whether the operation stops all members, and starts them with the new certificates.

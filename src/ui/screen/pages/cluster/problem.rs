@@ -107,7 +107,8 @@ fn explanation(finding: &Finding) -> String {
     format!("{} {}", finding.cause, finding.remedy).trim().to_owned()
 }
 
-/// The findings that explain the fault, except those for which a row of [`causes`] is enough.
+/// The findings that get room in the panel: those that explain the fault, unless a row of [`causes`]
+/// is enough. The sidebar has all.
 fn main_findings(cx: &Context) -> Vec<Finding> {
     let is_cause = |found: &Diagnosis| {
         let is_root_fault = found.is_blocker() && !found.has_tag(Tag::Consequence);
@@ -121,13 +122,15 @@ fn main_findings(cx: &Context) -> Vec<Finding> {
         return Vec::new();
     }
 
-    let mut all = findings::current(cx);
-    all.retain(|found| !found.diagnosis.has_tag(Tag::Informational));
-    if all.iter().any(|found| is_cause(&found.diagnosis)) {
+    let current = findings::current(cx);
+    let has_cause = current.iter().any(|found| is_cause(&found.diagnosis));
+    let has_priority = |found: &Diagnosis| {
         // A warning with a fix explains an entry of the menu.
-        all.retain(|found| is_cause(&found.diagnosis) || !found.diagnosis.fixes().is_empty());
-    }
-    all.retain(|found| !is_routine(&found.diagnosis));
+        let matters = !has_cause || is_cause(found) || !found.fixes().is_empty();
+        matters && !found.is_note() && !is_routine(found)
+    };
+    let mut all: Vec<_> =
+        current.into_iter().filter(|found| has_priority(&found.diagnosis)).collect();
 
     // How to continue without the lost members is more useful than that each is unreachable.
     all.sort_by_key(|found| found.diagnosis.fixes().iter().all(|fix| fix.gone().is_empty()));

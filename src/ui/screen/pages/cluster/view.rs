@@ -14,10 +14,7 @@ use super::{
 };
 use crate::{
     logic::{
-        connect::Client,
-        findings::{FindingId, Tag},
-        run_view::cluster::ClusterHealth,
-        spec::Application,
+        connect::Client, findings::FindingId, run_view::cluster::ClusterHealth, spec::Application,
     },
     ui::screen::{
         Context,
@@ -233,16 +230,20 @@ fn current_warnings(cx: &Context) -> Vec<String> {
     if repair_options::has_fault(cx) {
         return Vec::new();
     }
-    let mut all = findings::current(cx);
-    if cx.is_lab() {
-        all.retain(|found| !SPEED_FINDINGS.iter().any(|id| found.finding.id == *id));
-    }
-    all.into_iter().map(describe_warning).collect()
+    // In a lab, only the sidebar has those about speed.
+    let is_for_sidebar = |found: &DiagnosedFinding| {
+        cx.is_lab() && SPEED_FINDINGS.iter().any(|id| found.finding.id == *id)
+    };
+    findings::current(cx)
+        .into_iter()
+        .filter(|found| !is_for_sidebar(found))
+        .map(describe_warning)
+        .collect()
 }
 
 fn describe_warning(DiagnosedFinding { finding, diagnosis }: DiagnosedFinding) -> String {
     let has_fix = !diagnosis.fixes().is_empty() || !diagnosis.conditional_fixes().is_empty();
-    if has_fix && !diagnosis.has_tag(Tag::Informational) {
+    if has_fix && !diagnosis.is_note() {
         format!("{} {}", finding.says, finding.remedy)
     } else {
         finding.says

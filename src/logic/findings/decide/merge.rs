@@ -2,15 +2,15 @@
 
 use itertools::Itertools;
 
-use super::{Diagnosis, diagnosis::MERGED_VALUE};
-use crate::event::words::list;
+use super::Detected;
+use crate::{event::words::list, logic::findings::diagnosis::MERGED_VALUE};
 
 /// The values that are each application's own. All others describe the cause.
 const PER_APPLICATION: [&str; 5] = ["client", "command", "reload", "learn", "restart"];
 
 /// Merges the findings that have a `plural` in the catalog, and differ only in whom they affect.
-pub fn merge(findings: impl IntoIterator<Item = Diagnosis>) -> Vec<Diagnosis> {
-    let mut groups: Vec<Vec<Diagnosis>> = Vec::new();
+pub(super) fn same_causes(findings: Vec<Detected>) -> Vec<Detected> {
+    let mut groups: Vec<Vec<Detected>> = Vec::new();
     for finding in findings {
         match groups.iter_mut().find(|group| has_same_cause(&group[0], &finding)) {
             Some(group) => group.push(finding),
@@ -20,21 +20,25 @@ pub fn merge(findings: impl IntoIterator<Item = Diagnosis>) -> Vec<Diagnosis> {
     groups.iter().map(|group| combine(group)).collect()
 }
 
-fn has_same_cause(one: &Diagnosis, other: &Diagnosis) -> bool {
+fn has_same_cause(one: &Detected, other: &Detected) -> bool {
     let is_shared = |(name, value): &(String, String)| {
         PER_APPLICATION.contains(&name.as_str()) || other.value_by_name(name) == Some(value)
     };
     one.key == other.key
+        && one.source == other.source
+        && one.severity == other.severity
+        && [one, other].iter().all(|finding| finding.value_by_name(MERGED_VALUE).is_none())
         && one.named_fixes == other.named_fixes
         && one.values.iter().all(is_shared)
         && one.templates().is_some_and(|templates| templates.plural.is_some())
 }
 
-fn combine(group: &[Diagnosis]) -> Diagnosis {
-    let mut merged = group[0].clone();
+fn combine(group: &[Detected]) -> Detected {
+    let mut first = group[0].clone();
     if group.len() == 1 {
-        return merged;
+        return first;
     }
+    let merged = &mut first.diagnosis;
 
     for (name, value) in &mut merged.values {
         let all: Vec<_> = group.iter().filter_map(|one| one.value_by_name(name)).unique().collect();
@@ -46,13 +50,12 @@ fn combine(group: &[Diagnosis]) -> Diagnosis {
         merged.values.push(("node".to_owned(), list(&nodes)));
     }
     merged.values.push((MERGED_VALUE.to_owned(), group.len().to_string()));
-    merged
+    first
 }
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::logic::findings::{Key, found, values};
+    use crate::logic::findings::{Key, Occasion, decide, found, values};
 
     #[test]
     fn one_cause_gives_one_finding_and_two_causes_give_two() {
@@ -63,7 +66,10 @@ mod tests {
                 values!(reason = reason),
             )
         };
-        let merged = merge([failed("n1", "full"), failed("n2", "denied"), failed("n3", "full")]);
+        let merged = decide(
+            [failed("n1", "full"), failed("n2", "denied"), failed("n3", "full")],
+            Occasion::Status,
+        );
         let headlines: Vec<_> = merged.iter().map(|found| found.finding().says).collect();
         assert_eq!(
             headlines,

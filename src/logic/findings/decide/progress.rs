@@ -1,0 +1,25 @@
+//! Ends the findings that a run has reported, and that its own progress has made untrue.
+
+use crate::{
+    event::{Finding, Severity},
+    logic::findings::{FindingId, Tag, has_tag},
+};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Progress {
+    /// Preflight has ended with a plan that changes the cluster.
+    Planned,
+    /// `up` has ended well.
+    Applied,
+}
+
+/// Takes a run's findings as its log has them, so that a replay ends the same ones.
+pub fn resolve(reported: &mut Vec<Finding>, progress: Progress) {
+    reported.retain(|finding| match progress {
+        // The plan makes the node join.
+        Progress::Planned => {
+            finding.id != FindingId::NotAMember || finding.severity == Severity::Stop
+        }
+        Progress::Applied => !has_tag(&finding.id, Tag::ResolvedByUp),
+    });
+}
