@@ -453,7 +453,7 @@ fn member_notes(
     depth: Depth,
     was_plain: bool,
 ) -> Vec<String> {
-    let mut notes = Vec::from_iter(status.tunnel_note());
+    let mut notes = Vec::new();
     if status.has_authentication() {
         let note =
             "Authentication is enabled. quorate can confirm the quorum, but cannot read keys.";

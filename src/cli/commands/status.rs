@@ -61,6 +61,13 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
         return Ok(Exit::Success);
     }
 
+    let tunnel_note = if global.json || global.verbose {
+        report.status.tunnel_note()
+    } else {
+        report.status.unexpected_tunnel_note()
+    };
+    report.notes.splice(..0, tunnel_note);
+
     let name = &loaded.cluster.name;
     let summary = summarize(&loaded, &report);
     let out = if global.json {

@@ -1,9 +1,14 @@
 //! How this computer reaches the members. A member that it cannot reach is not necessarily down.
 
+use std::net::IpAddr;
+
 use serde::{Deserialize, Serialize};
 
 use super::{Health, MemberStatus, NoAnswer, NoAnswerKind, Status};
-use crate::{cluster::quorum, event::words::list};
+use crate::{
+    cluster::{Cluster, firewall::FirewallPolicy, quorum},
+    event::words::list,
+};
 
 /// The way by which a member was asked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -14,6 +19,8 @@ pub enum Reach {
     /// Over SSH, which reaches the address whose client port is unreachable. So a firewall blocks
     /// that port.
     Firewalled,
+    /// The same, and as intended: the cluster file's firewall rules leave this computer out.
+    Excluded,
     /// Neither the client port nor SSH has worked.
     Unreachable,
     /// Nothing is known to be in the way.
@@ -22,16 +29,35 @@ pub enum Reach {
     Direct,
 }
 
+impl Reach {
+    /// The way to a member whose firewall blocks connections from `source`.
+    pub fn through_firewall(
+        cluster: &Cluster,
+        policy: Option<&FirewallPolicy>,
+        source: Option<IpAddr>,
+    ) -> Self {
+        let (Some(policy), Some(source)) = (policy, source) else { return Self::Firewalled };
+        let is_admitted = policy.clients.iter().any(|client| client.contains(source))
+            || cluster.members.iter().any(|member| member.address.ip() == source);
+        if is_admitted { Self::Firewalled } else { Self::Excluded }
+    }
+}
+
 impl Status {
     /// The members that were asked over SSH.
     pub fn tunneled(&self) -> Vec<&str> {
-        self.names_with(&[Reach::Ssh, Reach::Firewalled])
+        self.names_with(&[Reach::Ssh, Reach::Firewalled, Reach::Excluded])
     }
 
     /// Whether a firewall is proved for every member that was asked over SSH.
     pub fn is_firewalled(&self) -> bool {
-        !self.names_with(&[Reach::Firewalled]).is_empty()
-            && self.names_with(&[Reach::Ssh]).is_empty()
+        !self.tunneled().is_empty() && self.names_with(&[Reach::Ssh]).is_empty()
+    }
+
+    /// [`Self::tunnel_note`], unless the cluster file's own firewall rules explain every tunnel.
+    pub fn unexpected_tunnel_note(&self) -> Option<String> {
+        let is_expected = self.names_with(&[Reach::Ssh, Reach::Firewalled]).is_empty();
+        if is_expected { None } else { self.tunnel_note() }
     }
 
     /// Sentences about the members that were asked over SSH.
@@ -117,6 +143,20 @@ mod tests {
             let note = with_reaches(reaches).tunnel_note().unwrap();
             assert!(note.starts_with(port), "{note}");
             assert_eq!(note.contains("firewall"), is_named, "{note}");
+        }
+    }
+
+    #[test]
+    fn a_tunnel_is_news_unless_the_files_own_rules_call_for_it() {
+        for (reaches, is_news) in [
+            ([Excluded; 3], false),
+            ([Excluded, Direct, Direct], false),
+            ([Excluded, Excluded, Firewalled], true),
+            ([Excluded, Excluded, Ssh], true),
+        ] {
+            let status = with_reaches(reaches);
+            assert!(status.tunnel_note().is_some());
+            assert_eq!(status.unexpected_tunnel_note().is_some(), is_news, "{reaches:?}");
         }
     }
 

@@ -1,7 +1,7 @@
 //! Chooses for each member whether a poll asks it directly, or over SSH.
 
 use std::{
-    net::SocketAddr,
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket},
     time::{Duration, Instant},
 };
 
@@ -31,6 +31,16 @@ const RETEST_TIMEOUT: Duration = Duration::from_millis(500);
 pub(super) struct Detour {
     reach: Reach,
     tested_at: Instant,
+}
+
+/// The address from which this computer connects to `target`. Connecting a UDP socket chooses the
+/// route, and sends nothing.
+fn source_address(target: SocketAddr) -> Option<IpAddr> {
+    let any: IpAddr =
+        if target.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
+    let socket = UdpSocket::bind((any, 0)).ok()?;
+    socket.connect(target).ok()?;
+    Some(socket.local_addr().ok()?.ip())
 }
 
 impl StatusReader {
@@ -184,7 +194,13 @@ impl StatusReader {
             return member_status(member, answer, Reach::Direct);
         }
         let has_firewall = is_same_route && direct.reach == Reach::Unreachable;
-        let reach = if has_firewall { Reach::Firewalled } else { Reach::Ssh };
+        let reach = if has_firewall {
+            let spec = self.vault.spec();
+            let source = source_address(self.client_address(member));
+            Reach::through_firewall(&spec.cluster, spec.firewall.as_ref(), source)
+        } else {
+            Reach::Ssh
+        };
         self.detours().insert(member.address, Detour { reach, tested_at: Instant::now() });
         member_status(member, answer, reach)
     }

@@ -270,7 +270,7 @@ fn commands(cx: &Context) -> [(&'static str, String); 3] {
 /// The sidebar: the problem or the warnings in full, and commands to try.
 pub(super) fn draw_sidebar(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let mut lines = problem::paragraphs(cx, theme, writer.width());
-    let tunnel_note = live::status(cx).and_then(live::Status::tunnel_note);
+    let tunnel_note = live::status(cx).and_then(live::Status::unexpected_tunnel_note);
     for note in folder::note(cx).into_iter().chain(tunnel_note) {
         lines.extend([note, String::new()]);
     }
