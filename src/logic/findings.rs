@@ -45,7 +45,7 @@ mod pattern;
 pub mod shell;
 
 pub use self::{
-    catalog::{Command, Explanation, Tag, explain, has_tag, ids, nearest},
+    catalog::{Command, Explanation, Tag, explain, has_tag, ids, is_fault, nearest},
     decide::{
         Detected, Findings, LostQuorum, Obstacle, Occasion, Preflight, Progress, Screen, Source,
         Verdict, decide, resolve,

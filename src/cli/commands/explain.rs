@@ -34,6 +34,7 @@ pub(crate) fn explain(args: &ExplainArgs) -> Result<Exit> {
     writeln!(out, "Problem  {}", entry.says)?;
     writeln!(out, "Cause    {}", entry.cause)?;
     writeln!(out, "Effect   {}", entry.means)?;
-    writeln!(out, "To fix   {}", entry.remedy)?;
+    let label = if findings::is_fault(id, entry.severity) { "To fix" } else { "Advice" };
+    writeln!(out, "{label}   {}", entry.remedy)?;
     Ok(Exit::Success)
 }

@@ -127,6 +127,8 @@ pub enum Command {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Tag {
+    /// Deserves a look, although nothing is broken. Costs, notes and reminders need no such tag.
+    Advisory,
     /// Keeps an application out, now or soon, so no run ends with a plain "healthy".
     AffectsApplications,
     /// Follows from another problem, such as a lost quorum from stopped members.
@@ -289,6 +291,12 @@ pub(super) fn explained_by(key: &str) -> impl Iterator<Item = &'static Inhibitio
     let variants = key.split('/').skip(1).filter_map(move |name| entry?.variants.get(name));
     let of_variants = variants.flat_map(|variant| &variant.explains);
     entry.into_iter().flat_map(|entry| &entry.explains).chain(of_variants)
+}
+
+/// Whether a finding reports that something is broken, so that its remedy is a fix, and not advice.
+pub fn is_fault(id: &str, severity: Severity) -> bool {
+    let harmless = [Tag::Advisory, Tag::Cost, Tag::Informational, Tag::Reminder];
+    severity == Severity::Stop || !harmless.into_iter().any(|tag| has_tag(id, tag))
 }
 
 /// Resolves a key of [`found`](super::found). Without `is_report`, the entry's general messages

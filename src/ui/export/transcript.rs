@@ -12,7 +12,7 @@ use crate::{
         Ended, Finding, RunEvent, Step, StepOutcome, TaskOutcome, observation::room,
         table::observed,
     },
-    logic::{record::Record, run_view::changes::ChangeStatus},
+    logic::{findings::is_fault, record::Record, run_view::changes::ChangeStatus},
     runtime::history::{
         chapters::{Chapter, spans},
         excerpt::split_poster,
@@ -151,9 +151,10 @@ pub(super) fn render_findings(findings: &[(u64, Finding)]) -> String {
     let mut out = String::new();
     for (ms, finding) in findings {
         let location = finding.node.as_ref().map(|node| format!(" on {node}")).unwrap_or_default();
+        let label = if is_fault(&finding.id, finding.severity) { "To fix" } else { "Advice" };
         let _ = writeln!(
             out,
-            "- **{}{location}:** {}\n  - Cause: {}\n  - To fix: {}",
+            "- **{}{location}:** {}\n  - Cause: {}\n  - {label}: {}",
             elapsed(*ms),
             escape_markdown(&finding.says),
             escape_markdown(&finding.cause),

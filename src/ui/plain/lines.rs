@@ -11,7 +11,7 @@ use crate::{
         state::NodeState,
     },
     logic::{
-        findings::FindingId,
+        findings::{FindingId, is_fault},
         record::{Detail, Record},
         run_view::{RunView, changes::Changes},
     },
@@ -319,10 +319,33 @@ fn format_finding_after(finding: &Finding, earlier: Option<&Finding>, paint: Pai
     }
     lines.extend(finding.evidence.iter().map(|line| format!("    seen      {line}")));
     if earlier.is_none_or(|f| f.remedy != finding.remedy) {
-        lines.push(format!("    to fix    {}", finding.remedy));
+        let label = if is_fault(&finding.id, finding.severity) { "to fix" } else { "advice" };
+        lines.push(format!("    {label}    {}", finding.remedy));
     }
     if earlier.is_none() && crate::logic::findings::explain(&finding.id).is_some() {
         lines.push(format!("    more      quorate explain {}", finding.id));
     }
     lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_fault_has_something_to_fix() {
+        for (id, severity, label) in [
+            ("restore-loses-writes", Severity::Look, "advice"),
+            ("restart-clients", Severity::Look, "advice"),
+            ("never-compacted", Severity::Look, "advice"),
+            ("apt-locked", Severity::Look, "advice"),
+            ("database-nearly-full", Severity::Look, "to fix"),
+            ("of-a-newer-version", Severity::Look, "to fix"),
+            ("large-packets-lost", Severity::Stop, "to fix"),
+        ] {
+            let finding =
+                Finding { severity, ..Finding::stop(id, None, String::new(), "", "Act.") };
+            assert_eq!(format_finding(&finding, Paint(false))[1], format!("    {label}    Act."));
+        }
+    }
 }

@@ -5,7 +5,7 @@ use std::{fs, sync::LazyLock};
 use toml::{Table, Value};
 
 use super::text::{commands, contains_template, literals};
-use crate::shared::commands::root;
+use crate::{shared::commands::root, support::run::remedy_in};
 
 /// What quorate prints for one entry or variant.
 #[derive(Clone)]
@@ -38,7 +38,7 @@ impl Wording {
 
     pub(crate) fn is_remedy(&self, line: &str) -> bool {
         if literals(&self.remedy).is_empty() {
-            line.trim_start().starts_with("to fix")
+            remedy_in(line).is_some()
         } else {
             contains_template(line, &self.remedy)
         }
