@@ -259,13 +259,12 @@ fn a_difference_that_a_check_has_found_stays_although_all_members_are_up() {
 }
 
 #[test]
-fn a_disk_is_marked_only_if_it_is_provably_slow() {
-    // The bucket that ends at 16 ms begins below etcd's limit.
-    for (fsync, is_marked) in
-        [((16_000, 5_000), false), ((64_000, 9), false), ((32_000, 100), true)]
-    {
+fn a_disk_is_marked_only_if_the_run_has_found_it_slow() {
+    for (p99_us, is_marked) in [(128_000, false), (256_000, true)] {
         let mut model = result();
-        model.run.state.nodes[0].fsync = Some(fsync);
+        model.run.state.nodes[0].fsync = Some((p99_us, 5_000));
+        let slow = found(Key::SLOW_DISK, None, values!(ms = 128, nodes = "icc-etcd-1"));
+        model.run.state.findings.extend(is_marked.then(|| slow.finding()));
         let screen = draw(&model, 80, 24).backend().to_string();
         assert_eq!(screen.contains("slow, fine for practice"), is_marked, "{screen}");
         model.mode = RunMode::Live;

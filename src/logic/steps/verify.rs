@@ -27,7 +27,7 @@ use crate::{
 };
 
 pub use self::{
-    findings::{DrillAccessError, findings, has_key_access, has_slow_disk, may_drill, was_refused},
+    findings::{DrillAccessError, findings, has_key_access, may_drill, was_refused},
     paths::PathFault,
     query::{Query, pad_beyond_mtu},
 };

@@ -17,3 +17,11 @@ use_small_disk() {
 
 # fill FILE: it takes all the space on the small disk.
 fill() { fallocate -l "$(($(df --output=avail /srv/disk | tail -n 1) - 4))K" "$1"; }
+
+# delay_syncs MILLISECONDS: slows down each sync of etcd's log, until the unit `slow` stops.
+delay_syncs() {
+  pid=$(pgrep -x etcd)
+  systemd-run -q --collect -u slow strace -f -qq -o /dev/null -e trace=fdatasync -e "inject=fdatasync:delay_exit=${1}000" \
+    -P /var/lib/etcd/member/wal/*.wal -p "$pid"
+  while grep -qs '^TracerPid:[[:space:]]*0$' "/proc/$pid"/task/*/status; do sleep 0.1; done
+}

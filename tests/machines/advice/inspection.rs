@@ -85,7 +85,7 @@ pub(crate) fn commands_that_inspect_run(lab: &Lab) {
         } else {
             run(node(), &format!("interruptible {}", quorate::logic::script::quote(&command)))
         };
-        if command.contains('{') || (done.code != 0 && !done.has_only_load_warnings()) {
+        if command.contains('{') || done.code != 0 {
             failures.push(format!("{command}: exit code {}\n{}", done.code, done.output()));
         }
     }

@@ -22,7 +22,7 @@ use crate::{
         client::Client,
         foreign::Foreign,
         lab::{Lab, program},
-        run::{RunOutput, is_load_warning},
+        run::{RunOutput, is_load_warning, remedy_in},
         verdict,
     },
 };
@@ -198,10 +198,7 @@ impl Reader<'_> {
             self.last_output.trim()
         ));
 
-        let is_allowed = |run: &&RunOutput| {
-            exit_codes.contains(&run.code) || (exit_codes == [0] && run.has_only_load_warnings())
-        };
-        match runs.iter().find(|run| !is_allowed(run)) {
+        match runs.iter().find(|run| !exit_codes.contains(&run.code)) {
             Some(run) => Err(format!("exit code {}, not {exit_codes:?}", run.code)),
             None => Ok(runs.into_iter().map(|run| run.stdout).collect()),
         }
@@ -246,7 +243,7 @@ impl Reader<'_> {
     ) -> Result<(), String> {
         let with_line = |sign: Sign| Some((sign.find_in(&self.last_output)?.to_owned(), sign));
         let (line, sign) = signs.into_iter().find_map(with_line).ok_or("not reported")?;
-        let advice = line.trim().trim_start_matches("to fix").trim();
+        let advice = remedy_in(&line).unwrap_or(line.trim());
         self.take_advice(advice, commands(&format!("to fix: {advice}")), joins);
         self.problems
             .push(Problem { reported_by: self.last_shell.clone().ok_or("no command")?, sign });

@@ -41,21 +41,8 @@ pub(crate) fn promise_9_a_member_with_other_data_is_named_and_joins_again(lab: &
     cluster.run(&["status"]).assert_exit(4).assert_prints("icc-etcd-3 runs a separate cluster");
     let check = cluster.run(&["check"]);
     check.assert_exit(1).assert_prints(REJOIN);
-    assert_eq!(
-        check.stdout.matches("    to fix ").count(),
-        1 + load_warnings(&check.stdout),
-        "{}",
-        check.stdout
-    );
+    assert_eq!(check.stdout.matches("    to fix ").count(), 1, "{}", check.stdout);
     rejoin().assert_exit(0);
     cluster.assert_hashes_agree();
     cluster.assert_healthy(client);
-}
-
-/// Machines that share a disk and two cores can get these warnings at any time.
-fn load_warnings(output: &str) -> usize {
-    ["writes to the log takes longer than", "is short of CPU time", "waited over a second for one"]
-        .iter()
-        .map(|warning| output.matches(warning).count())
-        .sum()
 }

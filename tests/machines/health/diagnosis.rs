@@ -57,7 +57,7 @@ fn follow_remedy(lab: &Lab, run: &RunOutput) {
 }
 
 fn await_healthy(cluster: &Scenario<'_>) {
-    wait_until("the cluster is healthy", || [0, 4].contains(&cluster.run(&["check"]).code));
+    wait_until("the cluster is healthy", || cluster.run(&["check"]).code == 0);
 }
 
 pub(crate) fn promise_14_a_fault_on_a_node_is_one_finding_whose_remedy_works(lab: &Lab) {

@@ -86,7 +86,7 @@ fn run<'a>(
 
     let (code, output) = (session.wait_for_exit().0, session.raw_text());
     println!("{command}: {node:?} was cut after {moment:?}; exit code {code}");
-    if ![0, 4].contains(&code) {
+    if code != 0 {
         assert!(NETWORK_WORDS.iter().any(|word| output.contains(word)), "{output}");
         let advice =
             output.rsplit_once("  continue").and_then(|(_, rest)| rest.split_once("quorate "));

@@ -44,7 +44,7 @@ pub(crate) fn an_upstream_release_comes_back_after_every_crash_and_is_undone(lab
 
     let active = |node| lab.try_run_on(node, "systemctl is-active -q etcd\n").status.success();
     lab.run_on(NODES[0], "kill -9 $(pidof etcd)\n");
-    wait_until("etcd is back", || active(NODES[0]) && matches!(check().code, 0 | 4));
+    wait_until("etcd is back", || active(NODES[0]) && check().code == 0);
     let booted = "systemctl show -p UserspaceTimestampMonotonic --value\n";
     let boots = lab.run_on_all(booted);
     for node in lab.nodes() {

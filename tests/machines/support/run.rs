@@ -7,8 +7,6 @@ use quorate::{
     logic::record::Record,
 };
 
-const SLOW_DISK: &str = "writes to the log takes longer than";
-
 /// The result of a finished quorate process.
 pub(crate) struct RunOutput {
     /// The exit code, or 128 plus the signal number if the process was killed.
@@ -35,20 +33,11 @@ impl RunOutput {
         self
     }
 
-    /// Asserts that `check` found nothing but a slow disk, which is normal when machines share one.
+    /// Asserts that `check` found no problem.
     #[track_caller]
     pub(crate) fn assert_healthy(&self) {
-        self.assert_exit(if self.output().contains(SLOW_DISK) { 4 } else { 0 });
+        self.assert_exit(0);
         assert!(!self.output().contains("differs"), "{}", self.output());
-    }
-
-    /// Whether all warnings are about the disk or the CPU, which the machines of all tests share.
-    pub(crate) fn has_only_load_warnings(&self) -> bool {
-        let output = self.output();
-        let is_warning =
-            |line: &&str| line.starts_with(['!', '✗']) && !line.ends_with("needs attention.");
-        let warnings: Vec<_> = output.lines().filter(is_warning).collect();
-        self.code == 4 && !warnings.is_empty() && warnings.into_iter().all(is_load_warning)
     }
 
     /// Asserts that stdout or stderr contains `text`.
@@ -79,9 +68,14 @@ impl RunOutput {
     }
 }
 
-/// Whether the line is the headline of a finding about a slow disk, CPU or network.
+/// Whether the line is the headline of a note about a slow disk, CPU or network.
 pub(crate) fn is_load_warning(line: &str) -> bool {
-    [SLOW_DISK, "has lately"].iter().any(|text| line.contains(text))
+    line.contains("has lately")
+}
+
+/// The text after the label, if the line has a finding's remedy.
+pub(crate) fn remedy_in(line: &str) -> Option<&str> {
+    ["to fix    ", "advice    "].iter().find_map(|label| line.trim().strip_prefix(label))
 }
 
 /// Splits a printed command. The tests name the cluster by its file instead.

@@ -10,17 +10,12 @@ use super::{
 };
 use crate::{
     cluster::{MemberId, MemberName},
-    event::{Finding, RunState, Severity, observation::MemberSeen, state::NodeState},
+    event::{Finding, RunState, Severity, observation::MemberSeen},
     logic::{
         findings::{self, Diagnosis, FindingId, Key, values},
         survey::marker::Marker,
     },
 };
-
-/// The 99th percentile of WAL fsyncs should stay below this (etcd's FAQ).
-const MAX_FSYNC_P99_US: u64 = 10_000;
-/// A 99th percentile is meaningless with fewer samples. A new member has about a dozen.
-const MIN_FSYNC_SAMPLES: u64 = 100;
 
 /// Returns the problems found by verification. It passed if none is a blocker, and no request failed.
 pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis> {
@@ -179,11 +174,10 @@ fn alarm_finding(nodes: &BTreeSet<&MemberName>, kind: &str) -> Diagnosis {
     findings::found(key, node, values!(members = members, alarm = kind))
 }
 
-/// Whether the node's fsync latency is provably above etcd's limit.
-pub fn has_slow_disk(node: &NodeState) -> bool {
-    // Bucket bounds double, so only half the upper bound is certain.
-    node.fsync
-        .is_some_and(|(us, samples)| us / 2 >= MAX_FSYNC_P99_US && samples >= MIN_FSYNC_SAMPLES)
+/// Whether the node's disk is slow enough to harm the cluster.
+pub(super) fn has_slow_disk(measurements: &Measurements, node: &MemberName) -> bool {
+    let metrics = measurements.get(node).and_then(|measured| measured.strain_metrics.as_ref());
+    metrics.is_some_and(|metrics| metrics.has_slow_disk)
 }
 
 /// Reports all slow disks in one finding, because practice machines share a disk.
@@ -199,12 +193,14 @@ fn slow_disks(state: &RunState, measurements: &Measurements) -> Option<Diagnosis
         .iter()
         .filter_map(|n| {
             let (us, _) = n.fsync?;
-            (has_slow_disk(n) && !is_starved(&n.plan.name)).then_some((n.plan.name.as_str(), us))
+            let name = &n.plan.name;
+            (has_slow_disk(measurements, name) && !is_starved(name)).then_some((name.as_str(), us))
         })
         .collect();
 
     let worst = slow.iter().map(|(_, us)| us / 1000).max()?;
     let names: Vec<_> = slow.iter().map(|(name, _)| *name).collect();
+    // Bucket bounds double, so only half the upper bound is certain.
     let ms = worst / 2;
     let is_practice = state.started.as_ref().is_some_and(|started| started.practice);
     let key = if is_practice { Key::SLOW_DISK_PRACTICE } else { Key::SLOW_DISK };

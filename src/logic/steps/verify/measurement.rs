@@ -135,9 +135,9 @@ fn check_overload(
 
     for finding in strain::machine_findings(&inspected) {
         // A disk that is slow all the time has its own finding.
-        let node = finding.node.as_ref().and_then(|name| state.node(name));
+        let is_slow = |node| super::findings::has_slow_disk(measurements, node);
         let is_known_as_slow =
-            finding.is(Key::DISK_STALLS) && node.is_some_and(super::findings::has_slow_disk);
+            finding.is(Key::DISK_STALLS) && finding.node.as_ref().is_some_and(is_slow);
         if !is_known_as_slow {
             findings.push(finding);
         }

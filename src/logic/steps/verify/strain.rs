@@ -38,6 +38,11 @@ const SLOW_ROUND_TRIP_SECS: f64 = 0.2048;
 const MIN_ROUND_TRIPS: f64 = 6.0;
 /// etcd logs a sync as slow from 1 s on. This is the next bucket bound of its histogram.
 const SLOW_SYNC_SECS: f64 = 1.024;
+/// A longer sync holds up a heartbeat, which is due every 100 ms. This is the next bucket bound of
+/// etcd's histogram. etcd recommends 10 ms, but tolerates anything in between.
+const HARMFUL_SYNC_SECS: f64 = 0.128;
+/// Fewer harmful syncs can come from one hiccup, such as a package installation.
+const MIN_HARMFUL_SYNCS: f64 = 10.0;
 const MAX_QUOTED_CHARS: usize = 200;
 
 /// Returns the script whose output [`NodeOverload::parse`] reads.
@@ -53,21 +58,26 @@ pub struct OverloadMetrics {
     started_unix: Option<u64>,
     /// The peers to which most round trips were slow.
     slow_peers: Vec<MemberId>,
+    /// More than 1 in 100 syncs have held up a heartbeat, and too many for one hiccup.
+    pub(super) has_slow_disk: bool,
 }
 
 impl OverloadMetrics {
     pub fn parse(metrics: &str) -> Self {
         let count = |name| gauge(metrics, name);
+        let syncs = Histogram::of_fsyncs(metrics);
+        let harmful = syncs.above(HARMFUL_SYNC_SECS);
         let incidents = [
             count("etcd_server_heartbeat_send_failures_total"),
             count("etcd_server_slow_read_indexes_total"),
             count("etcd_server_leader_changes_seen_total").map(|all| all.saturating_sub(1)),
-            Some(whole(Histogram::of_fsyncs(metrics).above(SLOW_SYNC_SECS))),
+            Some(whole(syncs.above(SLOW_SYNC_SECS))),
         ];
         Self {
             incidents: incidents.into_iter().flatten().fold(0, u64::saturating_add),
             started_unix: count("process_start_time_seconds"),
             slow_peers: Self::parse_slow_peers(metrics),
+            has_slow_disk: harmful >= MIN_HARMFUL_SYNCS && harmful * 100.0 > syncs.total(),
         }
     }
 

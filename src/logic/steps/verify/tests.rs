@@ -196,13 +196,32 @@ fn one_member_that_differs_is_found() {
 }
 
 #[test]
-fn a_disk_is_slow_only_if_its_whole_bucket_is_above_the_limit() {
-    for (p99_us, samples, is_slow) in
-        [(16_000, 500, false), (32_000, 500, true), (32_000, 9, false)]
-    {
+fn a_disk_is_slow_only_if_it_keeps_holding_up_heartbeats() {
+    // The number of syncs that took up to 8 ms, up to 128 ms, and up to 256 ms.
+    for ([fast, borderline, harmful], is_slow) in [
+        ([0, 5_000, 0], false),
+        ([100, 0, 9], false),
+        ([5_000, 0, 50], false),
+        ([5_000, 0, 51], true),
+        ([0, 0, 10], true),
+    ] {
+        let all = fast + borderline + harmful;
+        let buckets =
+            [("0.008", fast), ("0.128", fast + borderline), ("0.256", all), ("+Inf", all)];
+        let metrics = buckets
+            .map(|(le, n)| {
+                format!("etcd_disk_wal_fsync_duration_seconds_bucket{{le=\"{le}\"}} {n}\n")
+            })
+            .concat();
         let mut state = state(|_, _| ());
-        state.nodes[0].fsync = Some((p99_us, samples));
-        assert_eq!(findings_of(&state).len(), usize::from(is_slow), "{p99_us} {samples}");
+        state.nodes[0].fsync = fsync_p99(&metrics);
+        let strain_metrics = Some(strain::OverloadMetrics::parse(&metrics));
+        let measured = measurement::Measurement { strain_metrics, ..<_>::default() };
+        let measurements = [(state.nodes[0].plan.name.clone(), measured)].into();
+
+        let warnings = findings(&state, &measurements);
+        assert_eq!(warnings.len(), usize::from(is_slow), "{metrics}");
+        assert!(warnings.iter().all(|slow| slow.finding().says.contains("longer than 128 ms")));
     }
 }
 

@@ -24,9 +24,8 @@ use crate::{
         words::{count, list},
     },
     logic::{
-        findings::FindingId,
-        run_view::cluster::ClusterHealth,
-        steps::verify::{self, measurement::nearly_full},
+        findings::FindingId, run_view::cluster::ClusterHealth,
+        steps::verify::measurement::nearly_full,
     },
     pki::inspect::SOON,
     ui::screen::{Context, applications, backups, live},
@@ -241,7 +240,8 @@ fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
     let (us, _) = cx.run.nodes.iter().filter_map(|node| node.fsync).max()?;
     let share = if cx.is_lab() { "nearly all take under" } else { "99% within" };
     let value = format!("{share} {}", units::millis(us));
-    Some(match (cx.run.nodes.iter().any(verify::has_slow_disk), cx.is_lab()) {
+    let is_slow = cx.run.findings.iter().any(|finding| finding.id == FindingId::SlowDisk);
+    Some(match (is_slow, cx.is_lab()) {
         (false, _) => Fact::new("disk writes", value).minor(),
         (true, true) => Fact::new("disk writes", "slow, fine for practice")
             .with_aside(format!("; {value}"))
