@@ -60,6 +60,9 @@ pub(crate) const TLS_PROGRESS: &str = include_str!("survey/tls_progress.sh");
 /// Defines the shell function `await_crash`.
 const AWAIT_CRASH: &str = include_str!("survey/await_crash.sh");
 
+/// Defines the shell function `await_restart`.
+const AWAIT_RESTART: &str = include_str!("survey/await_restart.sh");
+
 /// Defines the shell function `started_at`.
 const STARTED_AT: &str = include_str!("survey/started_at.sh");
 
@@ -111,6 +114,7 @@ fn build(name: &str, address: &str, peers: &[String], data_dir: &str) -> Script 
         .var("unit_header", layout::UNIT_HEADER)
         .var("tools", [tools::ALWAYS, tools::FOR_RELEASES].concat().join(" "))
         .include(AWAIT_CRASH)
+        .include(AWAIT_RESTART)
         .include(firewall::READ_FIREWALL)
         .include(route::FUNCTION)
         .include(settings::READ_SETTINGS)

@@ -7,6 +7,7 @@ show_unit() {
   systemctl show etcd -p LoadState,ActiveState,Result,UnitFileState,MainPID,NRestarts,NeedDaemonReload,DropInPaths,EnvironmentFiles
 }
 properties=$(show_unit)
+case $properties in *ActiveState=active*) ;; *) ! await_restart || properties=$(show_unit) ;; esac
 case $properties in *ActiveState=activating*) ! await_crash || properties=$(show_unit) ;; esac
 for line in $properties; do
   case $line in
@@ -256,6 +257,8 @@ if [ -r "$backup_script" ]; then
   done
   printf '%s\n' "$header" | base64 -w 3000 | sed "s/^/schedule $prunable /"
 fi
+# The start may have timed out during this survey.
+[ "$main" = 0 ] || [ -e "/proc/$main/exe" ] || await_restart
 # The data directory in the node's own settings, or else the default of Debian's unit.
 find_etcd
 # In a restart loop, that may be the next start, which is about to crash too.

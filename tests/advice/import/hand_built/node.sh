@@ -94,9 +94,7 @@ override_unit() {
 }
 
 write_unit() {
-  # With expired certificates, etcd waits for a quorum. systemd's restart after 90 s would meet a step by chance.
-  if [ "$STATE" = expired ]; then timeout=0; else timeout=90; fi
-  printf '%s\n' '[Service]' Type=notify "TimeoutStartSec=$timeout" "User=$OWNER" "EnvironmentFile=-$variables" "ExecStart=$programs/etcd $arguments" \
+  printf '%s\n' '[Service]' Type=notify "User=$OWNER" "EnvironmentFile=-$variables" "ExecStart=$programs/etcd $arguments" \
     Restart=on-failure RestartSec=5 '[Install]' WantedBy=multi-user.target >"$units/etcd.service"
 }
 
@@ -155,4 +153,11 @@ serves_as_before() {
   ctl get kept | grep yes
   ctl endpoint status | grep -F " $VERSION,"
   find "/proc/$(pgrep -x etcd)/fd" -lname "$data/member/snap/db" | grep .
+}
+
+# Returns just after a start has timed out, while systemd pauses before the next one.
+await_pause() {
+  for state in start auto-restart; do
+    until [ "$(systemctl show etcd -p SubState --value)" = $state ]; do sleep 0.1; done
+  done
 }
