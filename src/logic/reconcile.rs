@@ -278,10 +278,16 @@ impl Assessment {
         }
     }
 
+    /// Whether the run maintains the database from an older folder. It applies nothing from that
+    /// folder, and records nothing in it.
+    pub fn ignores_older_file(&self) -> bool {
+        self.observed.older_file && self.request.scope == plan::Scope::Database
+    }
+
     /// The new content for `cluster.lock`, unless a restore or a move to TLS is unfinished. Until
     /// then, the old cluster ID in the lock tells `status` to ask the nodes.
     pub fn new_lock(&self) -> Option<&KnownCluster> {
-        if self.observed.restore.is_some() || self.is_in_tls_move() {
+        if self.observed.restore.is_some() || self.is_in_tls_move() || self.ignores_older_file() {
             None
         } else {
             self.known.as_ref()

@@ -203,7 +203,9 @@ fn before_takeover(finding: Diagnosis) -> Diagnosis {
 /// Replaces a remedy that would change the cluster from an older folder, which `up` refuses.
 pub fn advise_newer_folder(finding: &mut Diagnosis) {
     let fixes = [finding.fixes(), &finding.conditional_fixes()].concat();
-    if fixes.iter().any(Fix::needs_current_folder) && finding.id() != FindingId::OlderFile {
+    if finding.fixes() == [Fix::Compact] {
+        *finding = finding.clone().with_remedy_of(Key::DATABASE_NEARLY_FULL_OLDER_FOLDER);
+    } else if fixes.iter().any(Fix::needs_current_folder) && finding.id() != FindingId::OlderFile {
         *finding = finding.clone().with_remedy_of(Key::OLDER_FOLDER);
     }
 }

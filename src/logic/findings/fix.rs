@@ -114,9 +114,16 @@ impl FixKind {
 }
 
 impl Fix {
-    /// Whether the fix leads to a change of the cluster, which an outdated folder must not make.
+    /// Whether the fix applies the cluster file, which an outdated folder must not do.
     pub fn needs_current_folder(&self) -> bool {
-        !matches!(self, Self::Connect | Self::Backup | Self::AcceptHostKeys | Self::CopyRootUser)
+        !matches!(
+            self,
+            Self::Connect
+                | Self::Backup
+                | Self::Compact
+                | Self::AcceptHostKeys
+                | Self::CopyRootUser
+        )
     }
 
     pub fn kind(&self) -> FixKind {

@@ -68,7 +68,10 @@ fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     if is_unconfirmed && let Some(cluster) = situation.cluster() {
         return Err(Reason::ConfirmCluster(cluster));
     }
-    if situation.observed.older_file && situation.rules.has(Rule::RefuseOlderFile) {
+    if situation.observed.older_file
+        && situation.rules.has(Rule::RefuseOlderFile)
+        && !can_use_older_file(situation)
+    {
         return Err(Reason::OlderFile);
     }
 
@@ -87,6 +90,17 @@ fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     }
 
     change_for_state(situation)
+}
+
+/// A defragmentation applies nothing from the file, and only needs it to reach the members. A member
+/// that the file lacks would stay full, and a machine that has left would be reported as down.
+fn can_use_older_file(situation: Situation<'_>) -> bool {
+    let members = situation.members_or_last_known();
+    let is_member = |index| members.iter().any(|member| member.node == Some(index));
+    let mut nodes = situation.observed.nodes.iter().enumerate();
+    situation.request.scope == Scope::Database
+        && members.iter().all(|member| member.node.is_some())
+        && nodes.all(|(index, node)| node.is_some() || is_member(index))
 }
 
 /// The change that the cluster's state calls for, when no restore or move to TLS comes first.

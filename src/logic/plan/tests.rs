@@ -213,6 +213,23 @@ fn the_alarm_stays_while_a_defragmented_database_is_still_full() {
 }
 
 #[test]
+fn an_older_file_can_only_defragment_and_only_if_it_has_all_members() {
+    let mut older = Observed { space: Space::Full, older_file: true, ..healthy() };
+    let request = |scope| ResolvedRequest { scope, defragment: vec![3], ..<_>::default() };
+    let refusal = (Vec::new(), Some(Reason::OlderFile));
+
+    let planned = vec![ChangeKind::Defragment, ChangeKind::Disarm];
+    assert_eq!(kinds(&older, &request(Scope::Database)), (planned, None));
+    for scope in [Scope::WholeFile, Scope::Members, Scope::Files] {
+        assert_eq!(kinds(&older, &request(scope)), refusal);
+    }
+
+    // The file has a former member whose machine is gone.
+    older.nodes.push(None);
+    assert_eq!(kinds(&older, &request(Scope::Database)), refusal);
+}
+
+#[test]
 fn a_snapshot_needs_an_etcd_that_can_read_it() {
     for (snapshot, target, is_readable) in
         [(4, 7, true), (3, 4, true), (3, 5, false), (6, 5, false)]

@@ -216,6 +216,11 @@ fn preflight_findings(
         return Source::Check.of(only);
     }
 
+    // The differences from an older file are no faults, and their remedies would undo a newer change.
+    if assessment.ignores_older_file() {
+        return Vec::from_iter(overview.explain_blocker(config));
+    }
+
     let mut found = check_cluster();
     // What keeps the file from being applied does not matter to a defragmentation.
     if assessment.request.scope != Scope::Database {
@@ -601,7 +606,9 @@ fn members_ca(config: &RunConfig, run: &RunProgress, state: &RunView) -> Members
     let check_sees_both =
         config.intent == Intent::Check && nodes.iter().any(|tls| tls.trust == Trust::Both);
 
-    if state.findings.iter().any(|finding| finding.id == FindingId::OlderFile) {
+    let is_refused_as_older = state.findings.iter().any(|f| f.id == FindingId::OlderFile);
+
+    if is_refused_as_older || run.ignores_older_file {
         MembersCa::Unseen
     } else if !nodes.iter().all(has_new_ca) {
         MembersCa::Old

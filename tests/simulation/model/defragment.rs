@@ -1,6 +1,9 @@
 //! Models the defragmentation of a database that its history has filled.
 
-use quorate::logic::steps::{Operation, request::Defragment};
+use quorate::logic::{
+    plan::Reason,
+    steps::{Operation, request::Defragment},
+};
 
 use super::{
     checks::check_restart,
@@ -12,6 +15,10 @@ use super::{
 /// Fills a healthy cluster, runs `defrag --compact` while things go wrong, and then again until it
 /// is finished.
 pub(crate) fn history(world: &mut World, operator: &mut Operator) {
+    if operator.known.is_some() && world.random.one_in(4) {
+        return from_older_copy(world, operator);
+    }
+
     (world.exceeded_quota, world.faults_disabled) = (Some(operator.settings_version), false);
     operator.request.operation = Operation::Defragment(Defragment::Compact);
     let mut ended = up(world, operator, 3);
@@ -30,6 +37,31 @@ pub(crate) fn history(world: &mut World, operator: &mut Operator) {
     let is_complete = nodes.all(|node| world.machines[node].defragmented_at.is_some());
     if ended != RunOutcome::NoChanges || !is_complete || world.exceeded_quota.is_some() {
         world.fail("28: the database is still full after a defragmentation");
+    }
+}
+
+/// A copy of the folder that has missed a change frees the database, and stays as outdated as it was.
+fn from_older_copy(world: &mut World, operator: &mut Operator) {
+    let mut copy = Operator { is_outdated: true, ..operator.clone() };
+    copy.request.consents.accept_older_file = false;
+    operator.certificate += 1;
+    up(world, operator, usize::MAX);
+
+    world.exceeded_quota = Some(operator.settings_version);
+    let deployed = |world: &World| -> Vec<_> {
+        world.machines.iter().map(|m| (m.certificate, m.applied.clone())).collect()
+    };
+    let before = (deployed(world), copy.known.clone());
+    copy.request.operation = Operation::Defragment(Defragment::Compact);
+    if up(world, &mut copy, usize::MAX) != RunOutcome::NoChanges || world.exceeded_quota.is_some() {
+        world.fail("28: the database is still full after a defragmentation from an older copy");
+    }
+
+    copy.request.operation = Operation::Apply;
+    if (deployed(world), copy.known.clone()) != before
+        || up(world, &mut copy, usize::MAX) != RunOutcome::Refused(Reason::OlderFile)
+    {
+        world.fail("rule 4: a defragmentation has applied or recorded an older copy");
     }
 }
 

@@ -116,7 +116,9 @@ impl Coordinator {
         self.run.approval = Approval::new(&self.config.cluster, surveys, plan);
         self.report_progress(overview);
 
-        if assessment.request.scope != Scope::WholeFile && !deferred.is_empty() {
+        self.run.ignores_older_file = assessment.ignores_older_file();
+        let has_pending_changes = !deferred.is_empty() && !self.run.ignores_older_file;
+        if assessment.request.scope != Scope::WholeFile && has_pending_changes {
             self.run.defers_changes = true;
             let finding = found(Key::PENDING_CHANGES, None, values!());
             self.emit(finding.with_evidence(clauses(&deferred)));
@@ -341,7 +343,8 @@ impl Coordinator {
             (RunEvent::Seen { what: Observation::Member(seen) }, Intent::Up, Some(overview))
                 if seen.reads
                     && !seen.knows.is_empty()
-                    && overview.assessment.observed.restore.is_none() =>
+                    && overview.assessment.observed.restore.is_none()
+                    && !overview.assessment.ignores_older_file() =>
             {
                 self.write_lock(Some(known_cluster(seen, overview, &self.config)));
             }

@@ -67,6 +67,8 @@ pub struct RunProgress {
     pub approval: Approval,
     /// The operation leaves differences from the cluster file to `up`.
     pub defers_changes: bool,
+    /// The folder is older than the cluster, but the operation applies nothing from it.
+    pub ignores_older_file: bool,
     /// No new change may begin.
     pub stopping: bool,
     pub write_check: WriteCheck,
