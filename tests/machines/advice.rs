@@ -35,7 +35,7 @@ pub(crate) fn tests() -> Vec<Test> {
 }
 
 /// They need no machines, so plain `cargo test` runs them.
-pub(crate) fn coverage_tests() -> [Trial; 3] {
+pub(crate) fn coverage_tests() -> [Trial; 4] {
     let trial = |name: &str, body: fn()| {
         Trial::test(format!("advice::{name}"), move || {
             body();
@@ -51,6 +51,7 @@ pub(crate) fn coverage_tests() -> [Trial; 3] {
             "every_command_of_a_remedy_or_the_manual_is_followed",
             coverage::every_command_of_a_remedy_or_the_manual_is_followed,
         ),
+        trial("several_exit_codes_need_a_comment", script::several_exit_codes_need_a_comment),
         trial(
             "every_pair_of_features_is_on_some_cluster",
             pairs::every_pair_of_features_is_on_some_cluster,

@@ -4,7 +4,7 @@
 # openssl, so $GOAL_CHECK can examine its output on this computer.
 
 start_application() {
-  quorate connect etcdctl "$FOLDER/" --into app "$@" || [ $? = 4 ]
+  quorate connect etcdctl "$FOLDER/" --into app "$@"
   install_application
 }
 

@@ -134,8 +134,9 @@ impl Script {
         let mut statements: Vec<Statement> = Vec::new();
         for (line, text) in self.joined_lines() {
             if let (Some(codes), Some(last)) = (text.strip_prefix("exit "), statements.last_mut()) {
-                last.exit_codes =
-                    codes.split(' ').map(|code| code.parse().expect("a code")).collect();
+                let above = self.text.lines().nth(line - 2).unwrap_or_default();
+                last.exit_codes = parse_exit_codes(codes, above)
+                    .unwrap_or_else(|error| panic!("{}:{line}: {error}", self.path.display()));
                 continue;
             }
 
@@ -164,6 +165,22 @@ impl Script {
         }
         joined
     }
+}
+
+/// `above` is the line before the `exit` statement.
+fn parse_exit_codes(text: &str, above: &str) -> Result<Vec<i32>, &'static str> {
+    let codes: Result<Vec<_>, _> = text.split(' ').map(str::parse).collect();
+    let codes = codes.or(Err("not an exit code"))?;
+    if codes.len() > 1 && !above.starts_with("# ") {
+        return Err("several exit codes need a comment directly above, which names what can vary");
+    }
+    Ok(codes)
+}
+
+pub(crate) fn several_exit_codes_need_a_comment() {
+    assert_eq!(parse_exit_codes("4", "$ quorate check"), Ok(vec![4]));
+    assert_eq!(parse_exit_codes("0 4", "# Either member may be the leader."), Ok(vec![0, 4]));
+    assert!(parse_exit_codes("0 4", "$ quorate check").is_err());
 }
 
 fn parse_fixture(line: &str) -> Option<Fixture> {
