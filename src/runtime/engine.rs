@@ -2,6 +2,7 @@
 //!
 //! The engine is independent of the front ends: it receives commands and emits events.
 
+pub(crate) mod backoff;
 pub mod command;
 #[warn(clippy::disallowed_methods)] // pure
 pub mod config;

@@ -27,6 +27,7 @@ use std::{
 };
 
 use super::{
+    backoff::Backoff,
     config::RunConfig,
     connector::{Connection, Connector},
     diagnose::failures,
@@ -49,8 +50,6 @@ use crate::{
 };
 
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(5);
-/// A node fails after this many consecutive lost connections.
-const MAX_DISCONNECTS: u32 = 8;
 
 pub struct Worker {
     config: RunConfig,
@@ -67,8 +66,8 @@ pub struct Worker {
     foreign_pid: Option<u32>,
     firewall_changed_at: Option<Instant>,
     ever_connected: bool,
-    /// Connections lost since the last job that ended.
-    disconnects: u32,
+    /// Counts the connections lost since the last job that ended.
+    backoff: Backoff,
     interruptions: interruptions::Interruptions,
     /// When the current job started, excluding the time spent connecting.
     job_started_at: Instant,
@@ -109,7 +108,7 @@ impl Worker {
             foreign_pid: None,
             firewall_changed_at: None,
             ever_connected: false,
-            disconnects: 0,
+            backoff: Backoff::default(),
             interruptions: interruptions::Interruptions::default(),
             job_started_at: Instant::now(),
             readiness: None,
@@ -160,16 +159,10 @@ impl Worker {
             self.host = None;
         }
         let JobResult::Disconnected { reason, .. } = result else {
-            self.disconnects = 0;
+            self.backoff = Backoff::default();
             return result;
         };
-
-        self.disconnects += 1;
-        let will_retry = self.disconnects < MAX_DISCONNECTS;
-        if !will_retry {
-            self.disconnects = 0;
-        }
-        JobResult::Disconnected { reason, will_retry }
+        JobResult::Disconnected { reason, will_retry: self.backoff.record_loss() }
     }
 
     fn run_job(&mut self, job: Job) -> JobResult {
@@ -231,7 +224,7 @@ impl Worker {
     /// Connects to the node, if necessary. Returns the reason if that failed.
     fn connect(&mut self, delay: Duration) -> Option<JobResult> {
         let connected = self.host.is_some();
-        let wait = if connected { Duration::ZERO } else { reconnect_delay(self.disconnects) };
+        let wait = if connected { Duration::ZERO } else { self.backoff.delay() };
         if self.cancel.sleep(wait.max(delay)) {
             return Some(JobResult::Cancelled);
         }
@@ -298,14 +291,6 @@ impl Worker {
         // After an error the shell is discarded, which releases the lock.
         self.lock.held &= answers.is_ok();
         answers
-    }
-}
-
-/// Exponential backoff. The delays add up to about a minute, enough for a reboot.
-fn reconnect_delay(losses: u32) -> Duration {
-    match losses {
-        0 | 1 => Duration::ZERO,
-        n => Duration::from_secs(1 << (n - 2).min(5)),
     }
 }
 
