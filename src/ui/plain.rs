@@ -7,12 +7,14 @@ pub mod check;
 #[expect(clippy::disallowed_methods, reason = "writes to the standard streams")]
 pub(crate) mod held_output;
 pub mod lines;
+mod outage;
 pub(crate) mod prometheus;
 pub mod summary;
 pub(crate) mod wrap;
 
 use std::io::{self, Write};
 
+use self::outage::{Outage, Report};
 use crate::{
     event::{Ended, RunEvent, Severity},
     logic::{record::Record, run_view::RunView, status::Status},
@@ -41,6 +43,7 @@ pub struct Reporter<W> {
     out: W,
     options: OutputOptions,
     state: RunView,
+    outage: Outage,
     width: usize,
     has_full_summary: bool,
 }
@@ -48,7 +51,8 @@ pub struct Reporter<W> {
 impl<W: Write> Reporter<W> {
     pub fn new(out: W, options: OutputOptions) -> Self {
         let has_full_summary = options.verbosity == Verbosity::Verbose;
-        Self { out, options, state: RunView::default(), width: usize::MAX, has_full_summary }
+        let (state, outage) = Default::default();
+        Self { out, options, state, outage, width: usize::MAX, has_full_summary }
     }
 
     /// Ends even a healthy check on the member table.
@@ -75,6 +79,7 @@ impl<W: Write> Reporter<W> {
 
     /// Takes in an event that is cut from a replay.
     pub fn skip(&mut self, event: &Record) {
+        self.outage.apply(&event.event);
         self.state.apply(event);
     }
 
@@ -105,8 +110,16 @@ impl<W: Write> Reporter<W> {
     }
 
     /// The lines to print for an event that is already applied to the state.
-    fn format(&self, event: &Record, begins_change: bool) -> Vec<String> {
+    fn format(&mut self, event: &Record, begins_change: bool) -> Vec<String> {
         let paint = lines::Paint(self.options.color);
+        match (self.options.verbosity, self.outage.apply(&event.event)) {
+            (Verbosity::Normal, Report::Nothing) => return Vec::new(),
+            (Verbosity::Normal, Report::Return(nodes)) => {
+                return vec![lines::format_return(&self.state, event.ms, &nodes)];
+            }
+            _ => {}
+        }
+
         match (self.options.verbosity, &event.event) {
             // Print blocking findings even with `--quiet`.
             (Verbosity::Quiet, RunEvent::Found { finding })

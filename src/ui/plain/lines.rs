@@ -9,6 +9,7 @@ use crate::{
         Finding, Intent, Observation, RunEvent, Severity, Step, StepOutcome, TaskId, TaskOutcome,
         observation::{NodeSeen, room},
         state::NodeState,
+        words::list,
     },
     logic::{
         findings::{FindingId, is_fault},
@@ -172,6 +173,15 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
         }
         RunEvent::StopAsked { at_once: false } if state.went => vec![format_stop(state)],
         _ => Vec::new(),
+    }
+}
+
+/// Announces the end of an outage.
+pub(super) fn format_return(state: &RunView, ms: u64, nodes: &[MemberName]) -> String {
+    let rows = RowFormat::new(state, ms);
+    match nodes {
+        [node] => rows.format(node.as_str(), "connect", "connected again"),
+        _ => rows.format("", "connect", &format!("connected again to {}", list(nodes))),
     }
 }
 
