@@ -42,6 +42,9 @@ fn advice(error: &BackupError, cluster: &str) -> String {
             format!(". {}", expired_root_user(node, cluster).remedy)
         }
         BackupError::NoData => format!("; `quorate check {cluster}` shows why"),
+        _ if error.is_connection_lost() || error.is_unreachable() => {
+            format!(". Once you can log in to the nodes again, run: quorate backup {cluster}")
+        }
         _ => String::new(),
     }
 }

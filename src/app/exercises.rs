@@ -107,7 +107,7 @@ impl PracticeMachines {
 
     fn back_up(&self) -> Result<()> {
         let nodes = backups::nodes(&self.loaded, Arc::clone(&self.connector))?;
-        backup::take(&nodes, &backup::default_dir(&self.loaded.file), &mut |_, _| ())?;
+        backup::take(&nodes, &backup::default_dir(&self.loaded.file), &mut drop)?;
         Ok(())
     }
 

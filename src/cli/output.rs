@@ -8,7 +8,7 @@ use super::{args::GlobalArgs, stream};
 use crate::{
     event::RunState,
     logic::findings::Diagnosis,
-    runtime::backup::Progress,
+    runtime::backup::{Progress, Update},
     ui::{plain::wrap::for_terminal, screen::widgets::member_table},
 };
 
@@ -56,35 +56,45 @@ pub(crate) fn with_progress_bar<T>(
 ) -> T {
     let template =
         "{msg} {bar:24} {decimal_bytes} of {decimal_total_bytes}, {decimal_bytes_per_sec}";
-    with_bar(global, label, template, transfer)
+    with_bar(global, label, template, |bar| {
+        transfer(&mut |update| match update {
+            Update::Transferred { bytes, total } => advance(bar, bytes, total),
+            // A closed standard error is no reason to give up a backup.
+            Update::Notice(sentence) => drop(bar.suspend(|| print_note(global, &sentence))),
+        })
+    })
 }
 
 /// Like [`with_progress_bar`], for work that is not counted in bytes.
 pub(crate) fn with_percent_bar<T>(
     global: &GlobalArgs,
     label: &'static str,
-    work: impl FnOnce(Progress<'_>) -> T,
+    work: impl FnOnce(&mut dyn FnMut(u64, u64)) -> T,
 ) -> T {
-    with_bar(global, label, "{msg} {bar:24} {percent}%", work)
+    with_bar(global, label, "{msg} {bar:24} {percent}%", |bar| {
+        work(&mut |done, total| advance(bar, done, total))
+    })
 }
 
 fn with_bar<T>(
     global: &GlobalArgs,
     label: &'static str,
     template: &str,
-    work: impl FnOnce(Progress<'_>) -> T,
+    work: impl FnOnce(&ProgressBar) -> T,
 ) -> T {
     let mut bar =
         if global.quiet || global.json { ProgressBar::hidden() } else { ProgressBar::no_length() };
     if let Ok(style) = ProgressStyle::with_template(template) {
         bar = bar.with_style(style).with_message(label);
     }
-    let result = work(&mut |done, total| {
-        if bar.length() != Some(total) {
-            bar.set_length(total);
-        }
-        bar.set_position(done);
-    });
+    let result = work(&bar);
     bar.finish_and_clear();
     result
+}
+
+fn advance(bar: &ProgressBar, done: u64, total: u64) {
+    if bar.length() != Some(total) {
+        bar.set_length(total);
+    }
+    bar.set_position(done);
 }

@@ -11,6 +11,7 @@ pub(crate) mod files;
 pub mod firewall;
 mod inputs;
 pub mod install;
+pub mod lock_wait;
 pub mod members;
 mod node_files;
 pub mod node_lock;

@@ -9,6 +9,7 @@ mod inventory;
 mod metadata;
 mod nodes;
 mod rehearse;
+mod retry;
 mod snapshot_file;
 mod store;
 mod take;
@@ -25,5 +26,15 @@ pub use self::{
     take::{Backup, fetch, take},
 };
 
-/// Receives the bytes transferred so far, and the expected total.
-pub type Progress<'a> = &'a mut dyn FnMut(u64, u64);
+/// What a user who waits for a backup gets to see.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Update {
+    Transferred {
+        bytes: u64,
+        total: u64,
+    },
+    /// A sentence about a delay, or about its end.
+    Notice(String),
+}
+
+pub type Progress<'a> = &'a mut dyn FnMut(Update);

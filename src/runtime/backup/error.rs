@@ -10,7 +10,7 @@ use crate::{
     logic::survey::response::is_denial,
     runtime::{
         engine::node::{Failure, NodeError},
-        ssh::etcd_login::LoginError,
+        ssh::{HostError, etcd_login::LoginError},
     },
 };
 
@@ -41,6 +41,14 @@ pub enum BackupError {
 }
 
 impl BackupError {
+    pub fn is_connection_lost(&self) -> bool {
+        matches!(self, Self::Node(NodeError { failure: Failure::Host(HostError::Lost { .. }), .. }))
+    }
+
+    pub fn is_unreachable(&self) -> bool {
+        matches!(self, Self::Node(NodeError { failure: Failure::Unreachable(_), .. }))
+    }
+
     pub(super) fn io(path: &Path) -> impl Fn(io::Error) -> Self {
         |error| Self::Io { path: path.to_owned(), error }
     }

@@ -7,7 +7,7 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
-use super::{Progress, snapshot_file::open, take::fetch_from};
+use super::{Update, snapshot_file::open, take::fetch_from};
 use crate::{
     cluster::ClusterName,
     logic::script::LocalFile,
@@ -32,11 +32,15 @@ impl BackupFolder for Folder {
         &self,
         node: &mut Node,
         path: &str,
-        progress: Progress<'_>,
+        progress: &mut dyn FnMut(u64, u64),
     ) -> Result<LocalFile, Box<dyn Error + Send + Sync>> {
         let fetched = || self.fetched.lock().unwrap_or_else(PoisonError::into_inner);
         fetched().remove(path);
-        let backup = fetch_from(node, &self.cluster, path, &self.dir, progress);
+        let backup = fetch_from(node, &self.cluster, path, &self.dir, &mut |update| {
+            if let Update::Transferred { bytes, total } = update {
+                progress(bytes, total);
+            }
+        });
         let file = match backup {
             // The engine knows this type, and tells a lost connection from other failures.
             Err(super::BackupError::Node(error)) => return Err(error.into()),

@@ -8,7 +8,11 @@ use crate::{
     cluster::{Cluster, ClusterId, Etcd, Member},
     logic::survey::Facts,
     runtime::{
-        engine::{Connector, Node, observe},
+        engine::{
+            Connector, Node,
+            node::{Failure, NodeError},
+            observe,
+        },
         ssh::HostError,
     },
 };
@@ -63,7 +67,9 @@ impl Nodes {
         match observe::survey(node.host(), &self.cluster, member, &self.etcd) {
             Ok(facts) => facts.map_err(|error| failed(format!("the survey {error}"))),
             Err(HostError::EtcdLogin(error)) => Err(BackupError::Login(error)),
-            Err(error) => Err(failed(error.to_string())),
+            Err(error) => {
+                Err(NodeError { node: member.name.clone(), failure: Failure::Host(error) }.into())
+            }
         }
     }
 }

@@ -2,7 +2,9 @@
 
 use serde::Serialize;
 
-use super::{Progress, error::BackupError, nodes::Nodes, nodes::SurveyedLogin, take::cluster_id};
+use super::{
+    Progress, Update, error::BackupError, nodes::Nodes, nodes::SurveyedLogin, take::cluster_id,
+};
 use crate::{
     cluster::{MemberName, releases},
     event::words::count,
@@ -67,7 +69,7 @@ pub fn rehearse(
     let nonce = jiff::Timestamp::now().subsec_nanosecond().unsigned_abs();
     let [prepare, script] = restore::rehearsal(&nodes.cluster, &facts, snapshot, nonce);
     node.run(&prepare)?;
-    node.upload_for(&script, progress)?;
+    node.upload_for(&script, &mut |bytes, total| progress(Update::Transferred { bytes, total }))?;
     let output = node.run(&script)?;
 
     let number = |label| output.lines().find_map(|line| line.strip_prefix(label)?.parse().ok());

@@ -10,10 +10,11 @@ use openssl::{asn1::Asn1Time, x509::X509};
 use serde::Serialize;
 
 use super::{
-    Progress,
+    Progress, Update,
     error::BackupError,
     metadata::{FORMAT, Metadata},
     nodes::{Nodes, SurveyedLogin},
+    retry::with_retries,
     store::PartialFile,
 };
 use crate::{
@@ -31,7 +32,10 @@ use crate::{
         },
         survey::Facts,
     },
-    runtime::{engine::Node, ssh::etcd_login::Denial},
+    runtime::{
+        engine::{Node, node::NodeError},
+        ssh::etcd_login::Denial,
+    },
 };
 
 /// How much a database can grow between the survey and the snapshot. More is a flood.
@@ -90,7 +94,11 @@ impl Backup {
 /// # Errors
 /// If no member delivers a valid snapshot, or it cannot be stored.
 pub fn take(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup, BackupError> {
-    let sources = sources(nodes)?;
+    with_retries(progress, |progress| take_once(nodes, dir, progress))
+}
+
+fn take_once(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup, BackupError> {
+    let sources = sources(nodes, progress)?;
     let silent = sources.iter().filter(|login| is_silent(&login.facts));
     let has_silent_majority = silent.count() >= nodes.cluster.quorum();
 
@@ -120,6 +128,10 @@ pub fn take(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup,
             Err(BackupError::Node(_)) if is_root_user_expired => {
                 first_error.get_or_insert(BackupError::RootUserExpired(member.name.clone()));
             }
+            // A retry can help this member, whatever the others have failed at.
+            Err(error) if error.is_connection_lost() => {
+                first_error = first_error.filter(BackupError::is_connection_lost).or(Some(error));
+            }
             // Another member may have the disk space or the rights.
             Err(error) => drop(first_error.get_or_insert(error)),
         }
@@ -138,8 +150,10 @@ pub fn fetch(
     dir: &Path,
     progress: Progress<'_>,
 ) -> Result<Backup, BackupError> {
-    let mut node = Node::connect(&*nodes.connector, member)?;
-    fetch_from(&mut node, &nodes.cluster.name, path, dir, progress)
+    with_retries(progress, |progress| {
+        let mut node = Node::connect(&*nodes.connector, member)?;
+        fetch_from(&mut node, &nodes.cluster.name, path, dir, progress)
+    })
 }
 
 /// Like [`fetch`], through an open connection.
@@ -153,12 +167,15 @@ pub(super) fn fetch_from(
     let name = &node.name().clone();
     let entry = BackupEntry::parse(name, &node.run(&save::describe_file(path))?);
     let entry = entry.ok_or_else(|| BackupError::node(name, &format!("{path} cannot be read")))?;
-    let file = download(node, &save::read_file(path), dir, entry.bytes, progress)?;
+    let file = download(node, &save::stream_file(path), dir, entry.bytes, progress)?;
     keep(file, cluster, name, entry.taken_unix, None)
 }
 
 /// The members with the newest data, followers first.
-fn sources(nodes: &Nodes) -> Result<Vec<SurveyedLogin<'_>>, BackupError> {
+fn sources<'a>(
+    nodes: &'a Nodes,
+    progress: Progress<'_>,
+) -> Result<Vec<SurveyedLogin<'a>>, BackupError> {
     let mut sources = nodes.survey_all()?;
     let id = cluster_id(nodes, &sources).ok_or(BackupError::NoData)?;
     sources.retain(|login| login.facts.owner().is_some_and(|(_, cluster)| cluster == id));
@@ -170,7 +187,8 @@ fn sources(nodes: &Nodes) -> Result<Vec<SurveyedLogin<'_>>, BackupError> {
     for SurveyedLogin { node, facts, .. } in
         sources.iter_mut().filter(|login| login.facts.running().is_none())
     {
-        let output = node.run(&save::read_revision(&nodes.cluster, &nodes.etcd, facts));
+        let script = save::read_revision(&nodes.cluster, &nodes.etcd, facts);
+        let output = await_lock(node, &script, progress).and_then(|()| node.run(&script));
         facts.queries.inspection.revision =
             output.ok().and_then(|output| output.trim().parse().ok());
     }
@@ -207,6 +225,13 @@ pub(super) fn cluster_id(nodes: &Nodes, surveyed: &[SurveyedLogin<'_>]) -> Optio
     existing.map(|existing| existing.id).or(only.copied())
 }
 
+fn await_lock(node: &mut Node, script: &Script, progress: Progress<'_>) -> Result<(), NodeError> {
+    let name = node.name().clone();
+    node.await_lock_for(script, &mut |activity| {
+        progress(Update::Notice(format!("{name} is {activity}.")));
+    })
+}
+
 fn download(
     node: &mut Node,
     script: &Script,
@@ -215,6 +240,7 @@ fn download(
     progress: Progress<'_>,
 ) -> Result<PartialFile, BackupError> {
     let mut file = PartialFile::create(dir, expected)?;
+    await_lock(node, script, progress)?;
     let mut written = Ok(());
     let name = &node.name().clone();
     let output = node.download(script, &mut |bytes| {
@@ -223,7 +249,10 @@ fn download(
         } else {
             file.append(bytes)
         };
-        progress(file.bytes, expected.max(file.bytes));
+        // The script begins with an empty chunk, and may still be waiting for the lock then.
+        if !bytes.is_empty() {
+            progress(Update::Transferred { bytes: file.bytes, total: expected.max(file.bytes) });
+        }
         written.is_ok()
     });
     written?;

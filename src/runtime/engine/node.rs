@@ -5,7 +5,10 @@
 use super::{Connector, exec::root_call};
 use crate::{
     cluster::{Member, MemberName},
-    logic::script::Script,
+    logic::{
+        script::Script,
+        steps::lock_wait::{self, LockWait},
+    },
     runtime::ssh::{Cancel, Host, HostError, ScriptOutput, Upload},
 };
 
@@ -24,7 +27,10 @@ pub struct NodeError {
 /// What went wrong on a node. The message is a lower-case clause that does not name the node.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Failure {
-    /// The node is unreachable, or rejects the login.
+    /// The node does not answer the login, so a retry may succeed.
+    #[error("{0}")]
+    Unreachable(String),
+    /// The login has failed for any other reason.
     #[error("{0}")]
     Login(String),
     /// The connection may be broken now.
@@ -54,7 +60,10 @@ impl Node {
         let name = member.name.clone();
         match connector.connect(member, &Cancel::default()) {
             Ok(connection) => Ok(Self { name, host: connection.host }),
-            Err(failure) => Err(NodeError { node: name, failure: Failure::Login(failure.reason) }),
+            Err(failure) => {
+                let kind = if failure.retryable { Failure::Unreachable } else { Failure::Login };
+                Err(NodeError { node: name, failure: kind(failure.reason) })
+            }
         }
     }
 
@@ -97,6 +106,24 @@ impl Node {
         let outputs = self.host.run(&[root_call(script)], &mut |_, _, _| {});
         let output = outputs.and_then(|mut outputs| outputs.pop().ok_or_else(no_result));
         output.map_err(|error| self.error(Failure::Host(error)))
+    }
+
+    /// If `script` takes the database lock, waits a while for it. `on_wait` gets a clause if the lock is busy.
+    ///
+    /// # Errors
+    /// If the connection fails.
+    pub fn await_lock_for(
+        &mut self,
+        script: &Script,
+        on_wait: &mut dyn FnMut(&str),
+    ) -> Result<(), NodeError> {
+        let Some(wait) = lock_wait::before(script) else { return Ok(()) };
+        let outputs = self.host.run(&[root_call(&wait)], &mut |_, _, line| {
+            if let Some(LockWait::Began(activity)) = lock_wait::parse(line) {
+                on_wait(activity);
+            }
+        });
+        outputs.map(drop).map_err(|error| self.error(Failure::Host(error)))
     }
 
     /// Uploads the file that `script` needs, if any. `progress` gets the bytes sent and the total.

@@ -6,11 +6,11 @@ use crate::{
     app::{Result, backups, cluster_file::LoadedCluster},
     logic::steps::backup::status::BackupStatus,
     runtime::{
-        backup::{self, Progress},
+        backup::{self, Progress, Update},
         engine::connector::ssh::SshConnector,
     },
     ui::screen::{
-        JobError,
+        JobError, JobProgress,
         backups::{BackupJob, BackupReport},
     },
 };
@@ -19,9 +19,13 @@ pub(super) fn run(
     loaded: &LoadedCluster,
     ssh: &Arc<SshConnector>,
     job: BackupJob,
-    progress: Progress<'_>,
+    progress: &mut dyn FnMut(JobProgress),
 ) -> BackupReport {
-    try_run(loaded, ssh, job, progress)
+    let mut forward = |update| match update {
+        Update::Transferred { bytes, total } => progress(JobProgress::Transfer { bytes, total }),
+        Update::Notice(sentence) => progress(JobProgress::TransferNotice(sentence)),
+    };
+    try_run(loaded, ssh, job, &mut forward)
         .unwrap_or_else(|error| BackupReport::Finished(Err(JobError::new(error))))
 }
 

@@ -111,7 +111,7 @@ impl RunServices {
             &polled,
             &self.watcher,
             BackupJob::Poll,
-            &mut |_, _| (),
+            &mut drop,
         )))
     }
 
@@ -260,8 +260,7 @@ impl Services for RunServices {
             Job::Backup(BackupJob::Poll) => self.poll_backups(),
             Job::WatchFolder => JobResult::FolderWatched(self.watch_folder()),
             Job::Backup(job) => {
-                let mut progress = |bytes, total| progress(JobProgress::Transfer { bytes, total });
-                let report = backups::run(&self.loaded, &self.connector, job, &mut progress);
+                let report = backups::run(&self.loaded, &self.connector, job, progress);
                 JobResult::Backup(Box::new(report))
             }
             Job::Edit(job) => JobResult::Edit(self.edits.run(job).map_err(JobError::new)),

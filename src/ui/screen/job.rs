@@ -133,6 +133,8 @@ pub enum JobProgress {
     RouteResolved { machine: Box<Machine>, route: SshRoute },
     /// How much of a backup has been transferred.
     Transfer { bytes: u64, total: u64 },
+    /// A sentence about why a backup is not being transferred.
+    TransferNotice(String),
     /// Progress of building the practice machines.
     Build { percent: u8, task: String },
 }

@@ -206,6 +206,7 @@ fn on_job_progress(Model { cx, pages, .. }: &mut Model, progress: JobProgress) -
             return nodes::on_route_resolved(cx, &machine, &route);
         }
         JobProgress::Transfer { bytes, total } => pages.backups.on_progress(bytes, total),
+        JobProgress::TransferNotice(sentence) => pages.backups.on_notice(sentence),
         JobProgress::Build { percent, task } => pages.building.set_progress(cx, percent, task),
     }
     Vec::new()

@@ -3,10 +3,9 @@
 : >"$file.part"
 exec 3<"$file.part"
 save_snapshot "$file" &
-while kill -0 $! 2>/dev/null; do
-  cat <&3 || exit 1
-  sleep 0.05
-done
-wait $! || exit 1
+saver=$!
+# From here on, only etcdctl has the database lock, so the lock does not wait for the network.
 exec 8>&-
-cat <&3
+while kill -0 "$saver" 2>/dev/null; do send; done
+wait "$saver" || exit 1
+send

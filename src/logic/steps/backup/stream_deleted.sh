@@ -7,4 +7,3 @@ until output=$(copy_database "$file" 2>&1); do
   [ "$attempts" -lt 200 ] || fail "$output"
   sleep 0.2
 done
-cat "$file"

@@ -16,7 +16,9 @@ use crate::{
 /// How long apt waits for a lock, in seconds.
 const LOCK_TIMEOUT_SECS: u64 = 300;
 /// What apt prints while another process has a lock.
-pub(super) const LOCK_MESSAGE: &str = "held by process";
+pub(crate) const LOCK_MESSAGE: &str = "held by process";
+/// What dpkg prints in that case.
+pub(crate) const DPKG_LOCK_MESSAGE: &str = "locked by another process";
 /// apt's options: wait for locks, keep existing settings, and report the progress on fd 3.
 const OPTIONS: &str = "-o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confdef \
                        -o Dpkg::Options::=--force-confold -o APT::Status-Fd=3";
@@ -65,7 +67,7 @@ pub(super) fn repair_dpkg() -> Task {
     // Half-installed packages cannot be configured, so the install task reinstalls them instead.
     let probe = include_str!("apt/probe_dpkg.sh");
     // A killed run may have left apt running, and dpkg does not wait for its lock.
-    let change = retry_function("locked by another process")
+    let change = retry_function(DPKG_LOCK_MESSAGE)
         .line("retry env DEBIAN_FRONTEND=noninteractive dpkg --force-confold --configure -a");
     Task::new(
         Step::Install,

@@ -6,12 +6,17 @@ use super::{
     Worker, connection_lost, millis, not_connected, output::TaskOutput, progress::ProgressFilter,
 };
 use crate::{
+    cluster::MemberName,
     event::{RunEvent, Step, TaskOutcome},
     logic::{
         diagnose,
         findings::{self, Key, values},
         script::{Task, task::probe_passed, task_name},
-        steps::{self, start},
+        steps::{
+            self,
+            lock_wait::{self, LockWait},
+            start,
+        },
     },
     runtime::{
         engine::{exec::output_lines, job::JobResult, message::Message},
@@ -125,10 +130,19 @@ impl Worker {
         let reports = self.reports.clone();
         let mut filter = ProgressFilter::default();
         let mut output = TaskOutput::new(node.clone(), task.id.clone(), reports.clone());
-        let answers = self.run(&[&task.change, &task.probe], &mut |index, _, line| {
-            let is_probe = index > 0;
+        let wait = lock_wait::before(&task.change);
+        let scripts: Vec<_> = wait.iter().chain([&task.change, &task.probe]).collect();
+        let change_index = usize::from(wait.is_some());
+
+        let mut last_wait = None;
+        let answers = self.run(&scripts, &mut |index, _, line| {
+            if let Some(wait) = lock_wait::parse(line)
+                && last_wait.replace(wait) != Some(wait)
+            {
+                let _ = reports.send(Message::Event(wait_event(&node, task, wait).into()));
+            }
             match steps::install::parse_progress(line) {
-                _ if is_probe => {}
+                _ if index != change_index => {}
                 Some((percent, doing)) if filter.should_emit(percent, &doing) => {
                     let node = node.clone();
                     let event = RunEvent::Progress { node, task: task.id.clone(), percent, doing };
@@ -139,7 +153,7 @@ impl Worker {
             }
         });
         output.finish();
-        answers
+        Ok(answers?.into_iter().skip(change_index).collect())
     }
 
     /// If etcd was started but its probe has failed, waits for the process and probes it again.
@@ -240,5 +254,17 @@ impl Worker {
         let took_ms = millis(started_at.elapsed());
         self.emit(RunEvent::TaskUndone { node, task: id, outcome: reported, took_ms });
         Ok(JobResult::Undone(outcome))
+    }
+}
+
+fn wait_event(node: &MemberName, task: &Task, wait: LockWait) -> RunEvent {
+    let node = node.clone();
+    match wait {
+        LockWait::Began(activity) => RunEvent::Waiting { node, doing: activity.to_owned() },
+        // The screen shows no activity that is complete.
+        LockWait::Ended => {
+            let doing = "waiting for the lock".to_owned();
+            RunEvent::Progress { node, task: task.id.clone(), percent: 100, doing }
+        }
     }
 }

@@ -51,6 +51,8 @@ struct RunningJob {
     label: &'static str,
     /// The bytes transferred so far, and the total.
     progress: Option<(u64, u64)>,
+    /// Shown until the transfer continues.
+    notice: Option<String>,
 }
 
 fn entries(cx: &Context) -> &[BackupEntry] {
@@ -69,6 +71,13 @@ impl Backups {
     pub(crate) fn on_progress(&mut self, bytes: u64, total: u64) {
         if let Some(job) = &mut self.job {
             job.progress = Some((bytes, total));
+            job.notice = None;
+        }
+    }
+
+    pub(crate) fn on_notice(&mut self, sentence: String) {
+        if let Some(job) = &mut self.job {
+            job.notice = Some(sentence);
         }
     }
 
@@ -101,7 +110,7 @@ impl Backups {
     }
 
     fn start(&mut self, label: &'static str, job: BackupJob) -> Vec<Effect> {
-        self.job = Some(RunningJob { label, progress: None });
+        self.job = Some(RunningJob { label, progress: None, notice: None });
         self.result = None;
         vec![Effect::Job(Job::Backup(job))]
     }

@@ -101,6 +101,10 @@ fn footer(page: &Backups, cx: &Context, theme: &Theme, width: usize) -> Vec<Line
         .collect::<Vec<_>>();
 
     lines.extend(page.job.as_ref().map(|job| job_line(job, theme)));
+    if let Some(notice) = page.job.as_ref().and_then(|job| job.notice.as_ref()) {
+        let rows = text::wrap(notice, width.saturating_sub(2), "", "").into_iter();
+        lines.extend(rows.map(|row| Line::from(format!("  {row}"))));
+    }
     if let Some(result) = &page.result {
         let (symbol, message) = match result {
             Ok(summary) => (theme.ok(), summary.clone()),
