@@ -89,14 +89,14 @@ impl NextRun {
         self.is_up = (self.is_up || succeeded) && !was_reset;
         self.is_from_cluster_page &= !was_reset;
         self.starts_over = false;
-        self.is_automatic = exit == Exit::FolderChanged;
+        self.is_automatic = exit == Exit::AutomaticCheck;
 
         match exit {
             Exit::Rerun if was_reset && ended == Some(Ended::Well) => self.set_up_after_reset(),
             Exit::Rerun => {}
             Exit::UndoAll => self.reset(Operation::Reset { remove_packages: false }),
             Exit::StartOver => self.reset(Operation::Reset { remove_packages: true }),
-            Exit::Check | Exit::CheckForDrill | Exit::FolderChanged => self.check(),
+            Exit::Check | Exit::CheckForDrill | Exit::AutomaticCheck => self.check(),
             // The Cluster page needs a new verdict.
             Exit::Back if self.is_from_cluster_page && !succeeded => self.check(),
             Exit::Repair => self.change(self.apply_request()),

@@ -29,7 +29,7 @@ pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
 
 pub(crate) fn on_watched(cx: &mut Context, has_changed: Result<bool, JobError>) -> Vec<Effect> {
     if has_changed == Ok(true) && may_check_again(cx) {
-        return vec![Effect::Exit(Exit::FolderChanged)];
+        return vec![Effect::Exit(Exit::AutomaticCheck)];
     }
     cx.folder.error = has_changed.err();
     Vec::new()

@@ -157,8 +157,8 @@ pub enum Exit {
     Check,
     /// Like [`Self::Check`], but then opens the drill if the cluster is healthy.
     CheckForDrill,
-    /// Like [`Self::Check`], because the cluster's files have changed.
-    FolderChanged,
+    /// Like [`Self::Check`], because the cluster's files have changed, or the network is back.
+    AutomaticCheck,
     /// Repair what a check has found; the plan is shown first.
     Repair,
     /// Carry out [`super::Context::request`]; the plan is shown first.
@@ -178,7 +178,7 @@ impl Exit {
             | Self::Rerun
             | Self::Check
             | Self::CheckForDrill
-            | Self::FolderChanged
+            | Self::AutomaticCheck
             | Self::Repair
             | Self::Requested => true,
             Self::Quit | Self::Saved | Self::Back | Self::MenuChoice | Self::Terminated => false,

@@ -35,7 +35,7 @@ impl Model {
     pub fn take_origin(&mut self, exit: Exit) -> Option<Box<PlanOrigin>> {
         let asks_for_plan = exit == Exit::Requested
             && matches!(self.page, PageId::Changes | PageId::Edit | PageId::Backups);
-        if asks_for_plan || exit == Exit::FolderChanged {
+        if asks_for_plan || exit == Exit::AutomaticCheck {
             return Some(Box::new(PlanOrigin {
                 page: self.page,
                 node: self.node,
