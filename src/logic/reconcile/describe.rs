@@ -314,14 +314,27 @@ pub fn summary(
     } else {
         "did not answer a consistent read"
     };
-    // The screen builds its summary of the run from the values `done` and `members`.
-    let values = values!(state = state, done = finished.len(), members = groups.join("; "));
-    let key = match assessment.request.scope {
-        Scope::Database => Key::UNFINISHED_DEFRAGMENT,
-        _ if is_restore => Key::UNFINISHED_RESTORE,
-        _ => Key::UNFINISHED,
+    let (key, work) = match assessment.request.scope {
+        Scope::Database => (Key::UNFINISHED_DEFRAGMENT, "defragmentation"),
+        _ if is_restore => (Key::UNFINISHED_RESTORE, "restore"),
+        _ => (Key::UNFINISHED, "change"),
     };
-    found(key, None, values).with_evidence(groups.into_iter().chain(done).chain(failed).collect())
+
+    // The screen builds its summary of the run from the values `done` and `members`.
+    let (count, members) = (finished.len(), groups.join("; "));
+    let summary = if could_not_ask(cluster, assessment) {
+        found(Key::UNFINISHED_UNKNOWN, None, values!(work = work, done = count, members = members))
+    } else {
+        found(key, None, values!(state = state, done = count, members = members))
+    };
+    summary.with_evidence(groups.into_iter().chain(done).chain(failed).collect())
+}
+
+/// Whether no member has answered, while the nodes that were not reached could form a quorum.
+fn could_not_ask(cluster: &Cluster, assessment: &Assessment) -> bool {
+    let observed = &assessment.observed;
+    let unreached = observed.nodes.iter().filter(|node| node.is_none()).count();
+    observed.reports.is_empty() && unreached >= cluster.quorum()
 }
 
 /// One line each for the nodes that serve, do not serve, and could not be asked.

@@ -724,3 +724,21 @@ fn those_that_swapped_start_where_the_one_in_place_is_found() {
     moves.sort();
     assert_eq!(moves, [&1, &2]);
 }
+
+#[test]
+fn an_unfinished_run_blames_the_cluster_only_if_it_could_ask() {
+    let says = |change: fn(&mut World)| {
+        let mut world = serving(change);
+        let assessment = world.assess();
+        summary(&world.cluster, &assessment, &[], None).finding().says
+    };
+    assert!(says(|w| w.surveys.clear()).contains("could not ask the cluster"));
+    assert!(says(|w| w.power_off(5)).contains("has a quorum"));
+    assert!(says(|w| w.stop(1..=5)).contains("did not answer a consistent read"));
+
+    let restarts_one_and_loses_the_rest = |w: &mut World| {
+        w.stop([1]);
+        (2..=5).for_each(|number| w.power_off(number));
+    };
+    assert!(says(restarts_one_and_loses_the_rest).contains("could not ask the cluster"));
+}

@@ -238,6 +238,14 @@ impl Coordinator {
                 }
                 self.stop_changes(&overview, Reason::NoQuorum);
             }
+            // Without a single survey, the planner's reason says nothing about the cluster.
+            Decision::Stop(reason) if overview.surveys.is_empty() => {
+                self.log_decision(&overview, Outcome::Refused(reason));
+                for node in self.run.unreachable() {
+                    self.emit(found(Key::CONNECTION_LOST, Some(&node), values!()));
+                }
+                self.run.stopping = true;
+            }
             // Members need a moment to notice a change, and systemd to restart one that has crashed.
             Decision::Stop(reason) if may_wait => {
                 self.log_decision(&overview, Outcome::Waiting(reason));
