@@ -94,6 +94,7 @@ mod members {
 }
 
 mod network {
+    pub(crate) mod backups;
     pub(crate) mod downloads;
     pub(crate) mod outages;
     mod route;

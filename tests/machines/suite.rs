@@ -201,6 +201,10 @@ fn network() -> Vec<Test> {
         outages::nano_keeps_its_text_for_five_minutes => bare(3),
         outages::nano_keeps_its_text_for_15_seconds => bare(3).gate(),
         outages::a_shell_survives_behind_a_member_as_jump_host => cluster(3),
+        outages::a_page_that_opens_without_a_network_says_so_and_recovers => cluster(3),
+        backups::an_interrupted_backup_starts_over_and_leaves_nothing_behind => cluster(3),
+        backups::a_backup_that_gives_up_names_the_command_to_repeat => cluster(3),
+        backups::backup_and_defrag_say_that_they_wait_for_the_database_lock => cluster(3),
         downloads::each_downloader_tries_again => bare(3),
         downloads::a_slow_download_on_this_computer_keeps_the_lock => bare(3),
     ]

@@ -1,5 +1,6 @@
 //! The Cluster page as a dashboard: true in every state, at every size.
 
+mod cut_off;
 mod details;
 mod fixes;
 mod layout;

@@ -29,6 +29,12 @@ impl Aftermath {
 }
 
 impl RunView {
+    /// Whether the cluster exists, and none of its nodes has answered this run's logins.
+    pub fn has_reached_no_node(&self) -> bool {
+        let key: Key = Key::NO_WAY_IN_ALL;
+        self.diagnoses().iter().any(|found| found.remedy_key.as_deref() == Some(key.as_str()))
+    }
+
     /// Whether this is a failed check that leaves the cluster's state to a poll. A check sees a
     /// member only through a login, while a poll asks as a client does.
     pub fn needs_poll(&self) -> bool {

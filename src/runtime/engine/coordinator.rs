@@ -11,6 +11,7 @@ mod remedy;
 mod start_over;
 mod status;
 mod stop;
+mod unreached;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -108,6 +109,8 @@ pub(super) struct Coordinator {
     surveyed_at: Option<Instant>,
     /// Findings that `check` reports with its verdict, because they may explain a failure.
     deferred: Vec<Diagnosis>,
+    /// Nodes that do not answer, until it is known whether the others do.
+    unreached: Vec<Diagnosis>,
     status_query: Option<JoinHandle<Vec<Diagnosis>>>,
     drill: Option<drill::Drill>,
     /// Kept for starting the drill's clients.
@@ -142,6 +145,7 @@ impl Coordinator {
             overview: None,
             surveyed_at: None,
             deferred: Vec::new(),
+            unreached: Vec::new(),
             status_query: None,
             drill: None,
             connector: None,
@@ -333,6 +337,7 @@ impl Coordinator {
 
     /// Dispatches all runnable jobs. Returns `true` if no work remains.
     fn dispatch_jobs(&mut self) -> bool {
+        self.report_unreached();
         loop {
             self.honor_pending_stop();
             self.evaluate_surveys();
@@ -555,7 +560,7 @@ impl Coordinator {
 
         match message {
             Message::Event(entry) if self.is_explained(&entry) => {}
-            Message::Event(entry) => self.forward_event(entry),
+            Message::Event(entry) => self.forward_or_hold(entry),
             Message::Line(node, task, line) => {
                 self.outputs.push_line(node, task, line, Instant::now());
             }

@@ -34,7 +34,7 @@ pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
 
     cx.applications.checked_at = Some(cx.now);
     let mut effects = vec![Effect::Job(Job::CheckApplications)];
-    if live::is_visible(cx) && live::cut_off_since(cx).is_none() {
+    if live::is_visible(cx) && !live::is_cut_off(cx) {
         effects.push(Effect::Job(Job::CheckStatus));
     }
     effects
@@ -78,7 +78,7 @@ pub(crate) fn statuses(cx: &Context) -> &[ClientStatus] {
 /// an answer proves it, unless it took the node's own files. Before the first poll, a successful run does.
 pub(crate) fn has_file_cas(cx: &Context) -> bool {
     match &cx.run.status {
-        Some(_) if live::cut_off_since(cx).is_some() => cx.succeeded(),
+        Some(_) if live::is_cut_off(cx) => cx.succeeded(),
         Some((_, status)) => {
             let answers = status.members.iter().filter(|member| member.response.is_ok());
             answers.count() > status.with_other_ca().len()

@@ -65,7 +65,7 @@ pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
 
 /// While no node can be asked, the last listing is the best one.
 fn keeps_listing(cx: &Context) -> bool {
-    cx.page == PageId::Cluster && live::cut_off_since(cx).is_some()
+    cx.page == PageId::Cluster && live::is_cut_off(cx)
 }
 
 pub(crate) fn on_listed(cx: &mut Context, status: BackupStatus, now_unix: i64) {

@@ -36,7 +36,7 @@ pub(crate) fn on_watched(cx: &mut Context, has_changed: Result<bool, JobError>) 
 }
 
 /// Whether a new check would take nothing from the user, such as a dialog or the reason for a failure.
-fn may_check_again(cx: &Context) -> bool {
+pub(super) fn may_check_again(cx: &Context) -> bool {
     let has_result = cx.succeeded() || (cx.run.has_intent(Intent::Check) && cx.run.ended.is_some());
     let is_on_top = cx.page == PageId::Cluster && cx.overlay.is_none() && cx.dialogs.is_empty();
     cx.capabilities.folder

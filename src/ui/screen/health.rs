@@ -19,9 +19,8 @@ pub(crate) fn shows_failure(cx: &Context) -> bool {
     let is_out_of_reach =
         cx.run.status.as_ref().is_some_and(|(_, status)| status.health() == live::Health::Unknown);
     let is_searching_for_cause = cx.live.hides_cause() && !is_out_of_reach;
-    let shows_symptoms = live::if_unhealthy(cx).is_some()
-        || live::cut_off_since(cx).is_some()
-        || is_searching_for_cause;
+    let shows_symptoms =
+        live::if_unhealthy(cx).is_some() || live::is_cut_off(cx) || is_searching_for_cause;
     !(cx.run.has_intent(Intent::Check) && shows_symptoms)
 }
 

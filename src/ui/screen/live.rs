@@ -16,7 +16,7 @@ use crate::{
     event::{
         Intent,
         observation::{MemberSeen, NodeSeen},
-        state::NodeState,
+        state::{Link, NodeState},
     },
     logic::{
         run_view::{FRESH_MS, cluster::ClusterHealth, lab_work::LabWork},
@@ -27,7 +27,7 @@ use crate::{
         exercises::{self, ExerciseRecord},
         runs::Run,
     },
-    ui::screen::{Context, Effect, Job, PageId, RunCommand},
+    ui::screen::{Context, Effect, Exit, Job, PageId, RunCommand},
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
@@ -42,6 +42,8 @@ pub struct State {
     is_recorded: bool,
     /// The last poll that any member has answered, with its time in the run.
     last_answered: Option<(u64, Status)>,
+    /// A poll has reached no member.
+    was_cut_off: bool,
     /// The exercise in progress.
     pub exercise: Option<Attempt>,
     /// The earlier exercises of this lab, oldest first.
@@ -132,7 +134,7 @@ pub(crate) fn is_visible(cx: &Context) -> bool {
     has_source && (is_paused || shows_result)
 }
 
-/// Whether a check has found the cluster unhealthy, and the first poll is still under way. That poll
+/// Whether a check has found the cluster unhealthy or out of reach, and the first poll is still under way. That poll
 /// decides which menu the Cluster page has, so the page offers none until then.
 pub(crate) fn awaits_first_poll(cx: &Context) -> bool {
     use ClusterHealth::{Degraded, NoQuorum, NoWrites};
@@ -142,7 +144,8 @@ pub(crate) fn awaits_first_poll(cx: &Context) -> bool {
         && !cx.live.is_recorded
         && is_visible(cx)
         && super::health::shows_failure(cx)
-        && matches!(cx.cluster().health, Degraded | NoQuorum | NoWrites)
+        && (matches!(cx.cluster().health, Degraded | NoQuorum | NoWrites)
+            || cx.run.has_reached_no_node())
 }
 
 /// Whether the plan for an existing cluster waits for the user, while its survey grows old.
@@ -175,7 +178,10 @@ fn cluster_exists(cx: &Context) -> bool {
 
     let is_running = |node: &NodeState| node.up() || node.seen.as_ref().is_some_and(NodeSeen::runs);
     let was_up = cx.succeeded() || cx.run.was_running || cx.live.fault().is_some();
-    was_up || cx.run.nodes.iter().any(is_running) || cx.run.needs_poll()
+    was_up
+        || cx.run.nodes.iter().any(is_running)
+        || cx.run.needs_poll()
+        || cx.run.has_reached_no_node()
 }
 
 /// Starts the reads that are due.
@@ -266,13 +272,23 @@ fn apply_poll_after_run(cx: &mut Context, status: Status) -> Vec<Effect> {
     {
         super::applications::on_health_changed(cx);
     }
+    cx.live.was_cut_off |= reaches_no_member(&status);
     cx.run.set_status(ms, status);
 
     if health != Health::Unknown {
         effects.extend(exercise::on_poll(cx, health == Health::Healthy));
     }
-    effects.extend(repair_options::on_poll(cx, is_first_poll));
+    if health != Health::Unknown && has_outdated_check(cx) {
+        effects.push(Effect::Exit(Exit::AutomaticCheck));
+    } else {
+        effects.extend(repair_options::on_poll(cx, is_first_poll));
+    }
     effects
+}
+
+/// Whether the page's check has failed during an outage of this computer's network, and can be repeated.
+fn has_outdated_check(cx: &Context) -> bool {
+    cx.live.was_cut_off && !cx.succeeded() && super::folder::may_check_again(cx)
 }
 
 /// Whether `status` differs from the state that the run log recorded last.
@@ -315,9 +331,16 @@ fn reaches_no_member(status: &Status) -> bool {
         && matches!(status.obstacle(), Some(Obstacle::Network | Obstacle::NoRoute))
 }
 
-/// If this computer has lost all members: when it last heard from one, as a time in the run.
-pub(crate) fn cut_off_since(cx: &Context) -> Option<u64> {
-    cx.run.status.as_ref().filter(|(_, status)| reaches_no_member(status))?;
+/// Whether this computer has lost all members, or has never reached one.
+pub(crate) fn is_cut_off(cx: &Context) -> bool {
+    let is_silent = cx.run.status.as_ref().is_some_and(|(_, status)| reaches_no_member(status));
+    // If a failed run has all its logins, and no poll was ever answered, its findings know better.
+    let lacks_login = cx.run.nodes.iter().any(|node| !matches!(node.link, Link::Up { .. }));
+    is_silent && (last_answer_ms(cx).is_some() || lacks_login)
+}
+
+/// When this page last heard from a member, as a time in the run.
+pub(crate) fn last_answer_ms(cx: &Context) -> Option<u64> {
     let verdict_ms = cx.run.judged_ms.filter(|_| cx.succeeded());
     cx.live.last_answered.as_ref().map(|(ms, _)| *ms).or(verdict_ms)
 }

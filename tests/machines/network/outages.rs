@@ -10,6 +10,7 @@ use crate::{
     shared::session::Session,
     simulation::model::random::Random,
     support::{
+        firewall::Firewall,
         fixture::{bare, cluster},
         lab::{Lab, wait_within},
         pool::Test,
@@ -86,6 +87,7 @@ fn run<'a>(
 
     let (code, output) = (session.wait_for_exit().0, session.raw_text());
     println!("{command}: {node:?} was cut after {moment:?}; exit code {code}");
+    assert!(output.matches("retrying").count() <= 1, "{output}");
     if code != 0 {
         assert!(NETWORK_WORDS.iter().any(|word| output.contains(word)), "{output}");
         let advice =
@@ -220,4 +222,29 @@ fn finish_editing(lab: &Lab, node: &str, shells: &mut [Session]) {
         shell.wait_longer("saved 0", RECOVERY_FACTOR);
         assert_eq!(lab.run_on(node, &format!("cat notes{index}\n")), "unsaved text");
     }
+}
+
+pub(crate) fn a_page_that_opens_without_a_network_says_so_and_recovers(lab: &Lab) {
+    const CUT_OFF: &str = "No member can be reached from this computer";
+    let cluster = Scenario::prepared(lab);
+    let mut route = Route::direct(lab);
+
+    let outage = route.cut(None);
+    let mut page = route.open(&[cluster.save()]);
+    let check = cluster.run(&["check"]).assert_prints(CUT_OFF).output();
+    assert!(!check.contains("quorate replace"), "{check}");
+    page.wait_longer("quorate keeps trying", RECOVERY_FACTOR);
+    assert!(page.text().contains(CUT_OFF), "{}", page.text());
+    let is_misleading = |frame: &String| frame.contains("eplace") || frame.contains("problem 1");
+    assert_eq!(page.frames().into_iter().find(is_misleading), None);
+    drop(outage);
+    page.wait_until("a healthy page", RECOVERY_FACTOR, |text| {
+        text.contains(" HEALTHY ") && text.contains("days left")
+    });
+    drop(page);
+
+    // This login fails before the others have succeeded.
+    let _gone = Firewall::new(lab, N3, &["reject"]);
+    let check = cluster.run(&["check"]).assert_prints("quorate replace icc-etcd-3").output();
+    assert!(!check.contains(CUT_OFF), "{check}");
 }

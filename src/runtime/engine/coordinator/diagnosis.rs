@@ -47,7 +47,7 @@ impl Coordinator {
     pub(super) fn with_replace_advice(&self, found: Diagnosis) -> Diagnosis {
         let no_way_in: Key = Key::NO_WAY_IN;
         let may_advise = self.config.intent == Intent::Check || self.config.applies_file();
-        if found.key != no_way_in.as_str() || !may_advise {
+        if found.key != no_way_in.as_str() || found.remedy_key.is_some() || !may_advise {
             return found;
         }
 

@@ -79,7 +79,7 @@ fn needs_check(cx: &Context) -> bool {
     let has_failed = matches!(cx.run.ended, Some(Ended::Refused | Ended::Incomplete));
     cx.capabilities.rerun
         && has_fault(cx)
-        && super::cut_off_since(cx).is_none()
+        && !super::is_cut_off(cx)
         && cx.live.fault().is_none()
         && !(has_failed && cx.run.has_intent(Intent::Up))
 }
@@ -126,7 +126,7 @@ pub(crate) fn on_checked(cx: &mut Context, repair_options: RepairOptions) {
 
 /// The repair options for the current fault; `None` if there is no fault, or while it is not known.
 pub fn current(cx: &Context) -> Option<RepairOptions> {
-    if !has_fault(cx) || super::cut_off_since(cx).is_some() {
+    if !has_fault(cx) || super::is_cut_off(cx) {
         return None;
     }
     if let Some(attempt) = cx.live.fault() {

@@ -406,7 +406,7 @@ impl Page for Cluster {
     }
 
     fn headline(&self, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-        if shows_failure(cx) && live::if_unhealthy(cx).is_none() {
+        if shows_failure(cx) && !failure::has_cluster_headline(cx) {
             return failure::view::headline_lines(&self.failure, cx, theme, width);
         }
         headline::lines(cx, theme, width)

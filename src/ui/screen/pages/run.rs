@@ -6,7 +6,10 @@ use ratatui::buffer::Buffer;
 
 use super::PageId;
 use crate::{
-    event::{Step, state::Link},
+    event::{
+        Step,
+        state::{Link, NodeState},
+    },
     ui::screen::{
         Context, Destination, Dialog, Effect, Exit, Page, RunCommand,
         input::{
@@ -55,6 +58,11 @@ impl Page for Run {
             return "Stopping after the current change. Ctrl-C stops now.".to_owned();
         }
 
+        let is_lost =
+            |node: &NodeState| node.seen.is_some() && !matches!(node.link, Link::Up { .. });
+        if cx.run.was_running && cx.run.nodes.iter().all(is_lost) {
+            return "No member can be reached from this computer. quorate keeps trying.".to_owned();
+        }
         let lost = cx.run.nodes.iter().find_map(|node| match &node.link {
             Link::Lost(reason) => Some((&node.plan.name, reason)),
             _ => None,

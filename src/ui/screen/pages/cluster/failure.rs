@@ -274,6 +274,12 @@ impl FailurePanel {
     }
 }
 
+/// Whether the page's headline is about the cluster, so that the problem's message goes into the panel.
+pub(super) fn has_cluster_headline(cx: &Context) -> bool {
+    let awaits_members = live::awaits_first_poll(cx) && cx.run.has_reached_no_node();
+    live::if_unhealthy(cx).is_some() || live::is_cut_off(cx) || awaits_members
+}
+
 pub(super) fn handle_command(command: Command) -> Vec<Effect> {
     match command {
         Command::Shell => vec![Effect::Open(Destination::Shell)],

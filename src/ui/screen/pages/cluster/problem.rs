@@ -143,7 +143,10 @@ fn advice(cx: &Context) -> Option<String> {
         return Some(line.to_owned());
     }
 
-    if let Some(ms) = live::cut_off_since(cx) {
+    if live::is_cut_off(cx) {
+        let Some(ms) = live::last_answer_ms(cx) else {
+            return Some("Check this computer's network and VPN. quorate keeps trying.".to_owned());
+        };
         let age = units::ago(cx.clock_ms().saturating_sub(ms) / 1000);
         return Some(format!("The details below are from {age}. quorate keeps trying."));
     }

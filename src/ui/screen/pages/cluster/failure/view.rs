@@ -3,7 +3,7 @@
 
 use ratatui::text::Line;
 
-use super::{FailureAction, FailurePanel};
+use super::{FailureAction, FailurePanel, has_cluster_headline};
 use crate::{
     event::Intent,
     logic::findings::{FindingId, Fix},
@@ -72,9 +72,7 @@ fn draw_problem(
     let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
 
     let mut rows = Vec::new();
-    // While the cluster is unhealthy, the page's headline shows the impact on it. So the problem's
-    // message goes into the panel.
-    if live::if_unhealthy(cx).is_some() {
+    if has_cluster_headline(cx) {
         let message =
             problem.as_ref().map_or_else(|| headline(cx), |problem| problem.message.clone());
         rows.extend(unlabeled(&message, width));
