@@ -286,12 +286,17 @@ impl MemberTracker {
             }
         }
 
+        // If no member answers, a lost connection may be the fault of this computer's network.
+        let has_answer =
+            voters.iter().any(|v| matches!(v.status, VoterStatus::Serving | VoterStatus::Waiting));
         for Voter { name, status } in voters {
+            let is_lost = run.node(name).is_some_and(|node| matches!(node.link, Link::Lost(_)));
             let survey = run.node(name).and_then(|node| node.seen.as_ref());
             let state = match status {
                 VoterStatus::Serving => MemberState::Up,
                 VoterStatus::Waiting => MemberState::Waiting,
                 VoterStatus::Starting | VoterStatus::Restarting => MemberState::Starting,
+                VoterStatus::Down if is_lost && !has_answer => MemberState::Unknown,
                 VoterStatus::Down if survey.is_none_or(NodeSeen::runs) => MemberState::NoAnswer,
                 VoterStatus::Down => MemberState::Down,
             };

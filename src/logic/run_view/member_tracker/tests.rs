@@ -159,3 +159,25 @@ fn another_etcd_on_a_node_does_not_cost_a_future_cluster_its_quorum() {
         assert_eq!(view.cluster(None).health, ClusterHealth::NotStarted);
     }
 }
+
+#[test]
+fn a_lost_node_is_down_only_if_another_member_answers() {
+    let after_losing = |count: usize| {
+        let mut view = play(SETUP, u64::MAX);
+        let names: Vec<_> = view.nodes.iter().map(|node| node.plan.name.clone()).collect();
+        let mut voters = Vec::new();
+        for (index, name) in names.into_iter().enumerate() {
+            let status = if index < count { VoterStatus::Down } else { VoterStatus::Serving };
+            if index < count {
+                let lost =
+                    RunEvent::Lost { node: name.clone(), reason: String::new(), again: false };
+                view.apply(&Record::new(view.ms, lost));
+            }
+            voters.push(Voter { name, status });
+        }
+        view.tracker.set_voters(view.state.ms, &view.state, &voters);
+        describe(&view.cluster(None))
+    };
+    assert_eq!(after_losing(5), "UNKNOWN ?????");
+    assert!(after_losing(1).starts_with("DEGRADED x"), "{}", after_losing(1));
+}
