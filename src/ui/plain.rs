@@ -16,7 +16,7 @@ use std::io::{self, Write};
 
 use self::outage::{Outage, Report};
 use crate::{
-    event::{Ended, RunEvent, Severity},
+    event::{Ended, RunEvent, Severity, state::Link},
     logic::{record::Record, run_view::RunView, status::Status},
 };
 
@@ -91,7 +91,10 @@ impl<W: Write> Reporter<W> {
         let current = |view: &RunView| view.changes.current().map(|(_, row)| row.clone());
         let previous = current(&self.state);
         self.state.apply(event);
-        let begins_change = current(&self.state).is_some_and(|now| previous != Some(now));
+        // Without a node, the next change does not begin, and no member can be counted.
+        let has_node = self.state.nodes.iter().any(|node| !matches!(node.link, Link::Lost(_)));
+        let begins_change =
+            has_node && current(&self.state).is_some_and(|now| previous != Some(now));
 
         if self.options.json {
             writeln!(self.out, "{}", serde_json::to_string(event)?)?;
