@@ -117,8 +117,7 @@ pub fn read_file(path: &str) -> Script {
     Script::new(format!("cat -- {}\n", quote(path)))
 }
 
-#[cfg(all(test, target_os = "linux"))]
-#[expect(clippy::disallowed_methods, reason = "runs the script")]
+#[cfg(test)]
 mod tests {
     use std::{
         fs,
