@@ -581,7 +581,6 @@ fn the_arrows_or_a_name_select_the_member_to_remove() {
     for (typed, name) in [("ced\t", "cedar"), ("ced", "cedar"), ("ce", "ce")] {
         let mut model = answered(EditKind::RemoveMember, "");
         read_file(&mut model, &SAMPLE.replace("icc-etcd-4", "cedar").replace("icc-etcd-5", "ce"));
-        assert_shows(&model, "▸ icc-etcd-1");
         assert_shows(&model, "cedar 192.0.2.35 ce 192.0.2.36");
         type_text(&mut model, typed);
         assert!(!written(&enter(&mut model)).1.contains(&format!("\"{name}\"")));

@@ -240,7 +240,8 @@ fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
     let (us, _) = cx.run.nodes.iter().filter_map(|node| node.fsync).max()?;
     let share = if cx.is_lab() { "nearly all take under" } else { "99% within" };
     let value = format!("{share} {}", units::millis(us));
-    let is_slow = cx.run.findings.iter().any(|finding| finding.id == FindingId::SlowDisk);
+    let misses_goal = us > 10_000;
+    let is_slow = misses_goal && cx.run.findings.iter().any(|f| f.id == FindingId::SlowDisk);
     Some(match (is_slow, cx.is_lab()) {
         (false, _) => Fact::new("disk writes", value).minor(),
         (true, true) => Fact::new("disk writes", "slow, fine for practice")
