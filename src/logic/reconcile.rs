@@ -5,6 +5,7 @@ pub mod address;
 mod advice;
 mod applications;
 mod approval;
+pub mod as_found;
 mod describe;
 mod differences;
 mod divergence;

@@ -16,6 +16,7 @@ pub mod peer_port;
 mod query;
 pub mod stall;
 pub mod strain;
+pub mod verdict;
 
 use openssl::base64::encode_block;
 

@@ -1,4 +1,4 @@
-//! Evaluates the whole cluster: before the first change, and at the end of the run.
+//! Runs the checks of the whole cluster on what the run knows: before the first change, and at the end.
 
 mod certificates;
 mod missing_keys;
@@ -10,23 +10,27 @@ use std::{collections::BTreeMap, path::Path, sync::Arc};
 
 use crate::{
     cluster::{Digest, Identity, MemberName},
-    event::{
-        Ended, Intent, MemberPlan, Observation, RunEvent, StepOutcome, observation::KnownMember,
-    },
+    event::{Ended, Intent, Observation, RunEvent, StepOutcome, observation::KnownMember},
     logic::{
         connect::{client_network, members_ca::MembersCa},
         findings::{
             self, Command, Detected, Diagnosis, FindingId, Findings, Key, Occasion, Preflight,
             Source, decide, values,
         },
-        plan::{CertificateState, ChangeKind, Plan, Reason, Rules, Scope, Trust},
-        reconcile::{self, Assessment, Inputs, KnownCluster},
+        plan::{ChangeKind, Plan, Reason, Rules, Scope},
+        reconcile::{self, Assessment, Inputs, KnownCluster, as_found},
         record::{Detail, Entry, release_note::ReleaseNote},
         render::plan_text::{Basis, PlanText, review::differences},
         run_view::RunView,
         script::quote,
-        steps::{self, NodeContext, Operation, OperationKind, SurveyedNode, preflight, verify},
-        survey::{Facts, facts::Tls, records::FileVersion},
+        steps::{
+            self, NodeContext, Operation, OperationKind, SurveyedNode, preflight,
+            verify::{
+                self,
+                verdict::{RunResults, is_success},
+            },
+        },
+        survey::{Facts, records::FileVersion},
     },
     runtime::engine::{
         config::RunConfig,
@@ -350,33 +354,8 @@ fn no_certificates(config: &RunConfig) -> Diagnosis {
 
 /// Describes the existing cluster, if its members or IDs differ from those the file predicts.
 pub fn existing_cluster(config: &RunConfig, overview: &Overview) -> Option<Observation> {
-    let existing = overview.assessment.existing.as_ref()?;
-    let predicted = Identity::predict(&config.cluster);
-    let survivor = overview.plan.survivor().and_then(|index| config.cluster.members.get(index));
-    let removes = |id| {
-        overview.plan.changes.iter().any(|c| c.kind == ChangeKind::Remove && c.about == Some(id))
-    };
-
-    let members = config.cluster.members.iter().filter_map(|m| {
-        let id = match existing.role(&m.name).entry() {
-            _ if survivor.is_some_and(|survivor| survivor.name != m.name) => return None,
-            // The node will rejoin with a new member ID.
-            Some(id) if config.is_mutating() && removes(id) => return None,
-            Some(id) => id,
-            None if existing.members.is_some() => return None,
-            // Without a quorum, the member list is unknown.
-            None => *predicted.members.get(&m.name)?,
-        };
-        Some(MemberPlan { name: m.name.clone(), address: m.address, id })
-    });
-    let members: Vec<_> = members.collect();
-
-    let is_predicted = existing.id == predicted.cluster
-        && members.len() == predicted.members.len()
-        && members.iter().all(|m| predicted.members.get(&m.name) == Some(&m.id));
-    // A move to TLS ends with the predicted IDs, which have to replace those that were shown before.
-    let needs_report = !is_predicted || config.request.operation == Operation::EnableTls;
-    needs_report.then_some(Observation::Existing { cluster: existing.id, members })
+    let Overview { assessment, plan, .. } = overview;
+    as_found::existing_cluster(overview.inputs(config), assessment, plan, config.is_mutating())
 }
 
 /// The plan with its number, as `quorate plan --live` shows it for a review.
@@ -457,7 +436,7 @@ pub fn after_run(
     is_stopped: bool,
 ) -> (Vec<Diagnosis>, Ended) {
     let mut found = verification_findings(config, run, state);
-    let results = RunResults::new(config, run, state, &found);
+    let results = run_results(config, run, state, &found);
     if results.differs && run.reconciles() && results.members_agree && results.is_complete {
         found.push(findings::found(Key::UNPLANNED_DIFFERENCE, None, values!()));
     }
@@ -510,61 +489,32 @@ fn surveyed_facts(run: &RunProgress) -> impl Iterator<Item = &Facts> + Clone {
     run.nodes.values().filter_map(|node| Some(&node.surveyed.as_ref()?.facts))
 }
 
-/// The facts that decide a run's verdict.
-#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
-struct RunResults {
-    /// At least one member was verified.
-    is_verified: bool,
-    /// Every participating node has passed the last step.
-    is_complete: bool,
-    /// Every member has answered, and nothing that they reported is a blocker.
-    members_agree: bool,
-    is_write_verified: bool,
-    /// A node differs from the cluster file, and the operation does not leave that to `up`.
-    differs: bool,
-    has_warnings: bool,
-    has_stopped_step: bool,
-}
+fn run_results(
+    config: &RunConfig,
+    run: &RunProgress,
+    state: &RunView,
+    found: &[Diagnosis],
+) -> RunResults {
+    let has_outcome = |outcome| {
+        run.nodes.values().flat_map(|node| node.ended.values()).any(|ended| *ended == outcome)
+    };
+    let members_agree = state.nodes.iter().all(|n| n.is_outside() || n.member.is_some())
+        && run.measurements.values().all(|measurement| measurement.failure.is_none())
+        && !state.findings.iter().any(|f| f.id == FindingId::Restarted)
+        && !found.iter().any(Diagnosis::is_blocker);
+    // With authentication enabled, even a healthy cluster denies the test write.
+    let is_read_back_or_denied =
+        state.read_by.as_ref().is_some_and(|(_, same)| *same) || !verify::has_key_access(state);
+    let has_warnings = found.iter().chain(&state.diagnoses()).any(|f| !f.is_note());
 
-impl RunResults {
-    fn new(config: &RunConfig, run: &RunProgress, state: &RunView, found: &[Diagnosis]) -> Self {
-        let has_outcome = |outcome| {
-            run.nodes.values().flat_map(|node| node.ended.values()).any(|ended| *ended == outcome)
-        };
-        let members_agree = state.nodes.iter().all(|n| n.is_outside() || n.member.is_some())
-            && run.measurements.values().all(|measurement| measurement.failure.is_none())
-            && !state.findings.iter().any(|f| f.id == FindingId::Restarted)
-            && !found.iter().any(Diagnosis::is_blocker);
-        // With authentication enabled, even a healthy cluster denies the test write.
-        let is_read_back_or_denied =
-            state.read_by.as_ref().is_some_and(|(_, same)| *same) || !verify::has_key_access(state);
-        let has_warnings = found.iter().chain(&state.diagnoses()).any(|f| !f.is_note());
-
-        Self {
-            is_verified: run.nodes.values().any(|progress| progress.verified),
-            is_complete: has_passed_last_step(config, run),
-            members_agree,
-            is_write_verified: run.write_check == WriteCheck::Finished && is_read_back_or_denied,
-            differs: !run.defers_changes && has_outcome(StepOutcome::Differs),
-            has_warnings,
-            has_stopped_step: has_outcome(StepOutcome::Stopped),
-        }
-    }
-
-    fn verdict(&self, intent: Intent, is_stopped: bool) -> Ended {
-        let is_healthy = self.is_complete && self.members_agree;
-        match intent {
-            Intent::Up if is_healthy && self.is_write_verified && !self.differs => Ended::Well,
-            Intent::Reset if self.is_complete => Ended::Well,
-            Intent::Up | Intent::Reset if self.has_stopped_step || is_stopped => Ended::Stopped,
-            Intent::Up | Intent::Reset => Ended::Incomplete,
-            Intent::Check | Intent::Members if self.has_stopped_step => Ended::Stopped,
-            Intent::Check | Intent::Members if !self.is_verified || !is_healthy => {
-                Ended::Incomplete
-            }
-            Intent::Check if self.differs || self.has_warnings => Ended::WithFindings,
-            Intent::Check | Intent::Members => Ended::Well,
-        }
+    RunResults {
+        is_verified: run.nodes.values().any(|progress| progress.verified),
+        is_complete: has_passed_last_step(config, run),
+        members_agree,
+        is_write_verified: run.write_check == WriteCheck::Finished && is_read_back_or_denied,
+        differs: !run.defers_changes && has_outcome(StepOutcome::Differs),
+        has_warnings,
+        has_stopped_step: has_outcome(StepOutcome::Stopped),
     }
 }
 
@@ -582,47 +532,19 @@ fn has_passed_last_step(config: &RunConfig, run: &RunProgress) -> bool {
 
 /// The next step of a move to a new CA, and the applications that need new files.
 fn client_findings(config: &RunConfig, run: &RunProgress, state: &RunView) -> Vec<Diagnosis> {
-    // A wrong CA file on this computer only looks like a move to a new CA.
-    if state.findings.iter().any(|finding| finding.id == FindingId::CertificateChain) {
+    let has_reported = |id: FindingId| state.findings.iter().any(|finding| finding.id == id);
+    // A wrong CA file on this computer only looks like a move to a new CA, and an older folder
+    // knows nothing about the applications' present files.
+    let is_older = has_reported(FindingId::OlderFile) || run.ignores_older_file;
+    if has_reported(FindingId::CertificateChain) || is_older {
         return Vec::new();
     }
 
-    let applications = config.vault.applications();
-    match members_ca(config, run, state) {
-        MembersCa::Unseen => Vec::new(),
-        old @ MembersCa::Old if !verify::was_refused(state) => {
-            old.application_findings(applications)
-        }
-        members_ca => members_ca.findings(applications),
-    }
-}
-
-/// How far the members are in a move to a new CA.
-fn members_ca(config: &RunConfig, run: &RunProgress, state: &RunView) -> MembersCa {
-    let nodes: Vec<_> = surveyed_facts(run).filter_map(Facts::tls).collect();
-    let has_new_ca = |tls: &&Tls| {
-        (tls.has_same_cas || tls.trust == Trust::Both) && tls.certificate != CertificateState::OldCa
-    };
-    let check_sees_both =
-        config.intent == Intent::Check && nodes.iter().any(|tls| tls.trust == Trust::Both);
-
-    let is_refused_as_older = state.findings.iter().any(|f| f.id == FindingId::OlderFile);
-
-    if is_refused_as_older || run.ignores_older_file {
-        MembersCa::Unseen
-    } else if !nodes.iter().all(has_new_ca) {
-        MembersCa::Old
-    } else if config.vault.keeps_former_ca() || check_sees_both {
-        MembersCa::Both
+    let keeps_former_ca = config.vault.keeps_former_ca();
+    let members_ca = as_found::members_ca(surveyed_facts(run), keeps_former_ca, config.intent);
+    if members_ca == MembersCa::Old && !verify::was_refused(state) {
+        members_ca.application_findings(config.vault.applications())
     } else {
-        MembersCa::Current
-    }
-}
-
-/// Whether the last step's outcome counts as success for `intent`.
-fn is_success(intent: Intent, outcome: StepOutcome) -> bool {
-    match intent {
-        Intent::Check | Intent::Members => outcome == StepOutcome::Unchanged,
-        Intent::Up | Intent::Reset => matches!(outcome, StepOutcome::Unchanged | StepOutcome::Done),
+        members_ca.findings(config.vault.applications())
     }
 }
