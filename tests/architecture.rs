@@ -390,3 +390,38 @@ fn only_the_screens_model_update_and_view_know_a_page() {
     }
     assert!(shared > 50 && page_uses > 10, "{shared} {page_uses}");
 }
+
+/// The statements in `code` that remove elements from what its names show to be a list of findings.
+fn removals_of_findings(code: &str) -> Vec<&str> {
+    let lists = ["findings", "found", "causes", "warnings", "problems", "diagnoses"];
+    let methods = ["retain(", "retain_mut(", "extract_if(", "dedup", "truncate(", "clear("];
+    let marks = ["FindingId::", "Key::", "Tag::", ".diagnosis", ".is_blocker", "::is_blocker"];
+    let removes = |statement: &&str| {
+        let calls = methods.iter().filter_map(|method| statement.split_once(&format!(".{method}")));
+        calls.into_iter().any(|(receiver, arguments)| {
+            lists.iter().any(|list| receiver.trim_end().ends_with(list))
+                || marks.iter().any(|mark| arguments.contains(mark))
+        })
+    };
+    code.split(';').filter(removes).map(str::trim).collect()
+}
+
+/// `Findings` is read-only and a severity is private, but a check's own list is a plain `Vec`.
+#[test]
+fn only_the_deciding_module_removes_findings() {
+    for sample in ["found.retain(is_new)", "all.extract_if(.., |f| f.is(Key::NO_READ))"] {
+        assert_eq!(removals_of_findings(sample), [sample]);
+    }
+
+    let exempt = ["src/logic/findings/decide", "src/event/"];
+    let mut files = product_files(&root().join("src"));
+    files.retain(|(path, code)| {
+        !exempt.iter().any(|folder| path.starts_with(folder))
+            && ["Diagnosis", "Finding"].iter().any(|name| code.contains(name))
+    });
+    assert!(files.len() > 50, "only {} files were found", files.len());
+    for (path, code) in files {
+        let removals = removals_of_findings(&code);
+        assert!(removals.is_empty(), "{path}: make this a rule of `decide`: {removals:#?}");
+    }
+}

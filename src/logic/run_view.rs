@@ -348,8 +348,10 @@ impl RunView {
                     // etcd's own alarm shows a database at its quota only after the next write.
                     self.tracker.set_refuses_writes(true);
                 }
-                self.diagnoses.retain(|(logged, _)| logged != finding);
-                self.diagnoses.push((finding.clone(), diagnosis.clone()));
+                match self.diagnoses.iter_mut().find(|(logged, _)| logged == finding) {
+                    Some((_, earlier)) => earlier.clone_from(diagnosis),
+                    None => self.diagnoses.push((finding.clone(), diagnosis.clone())),
+                }
             }
             (
                 Detail::Mistakes { diagnoses, local_headlines },

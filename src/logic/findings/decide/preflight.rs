@@ -135,7 +135,9 @@ pub(super) fn join_consents(mut all: Vec<Detected>) -> Vec<Detected> {
 /// Makes the consent to start over cover the files that are in the way.
 fn cover_by_start_over(all: &mut Vec<Detected>) {
     let is_attempt = |one: &Detected| one.is(Key::EARLIER_ATTEMPT) && offers_start_over(one);
-    let Some(level) = all.iter().find(|one| is_attempt(one)).map(|one| one.level()) else { return };
+    let Some(level) = all.iter().filter(|one| is_attempt(one)).map(|one| one.level()).max() else {
+        return;
+    };
     let is_covered = |one: &mut Detected| {
         (is_about_files(one) || matches!(one.fixes(), [Fix::MoveAside { .. }]))
             && one.level() <= level

@@ -115,7 +115,7 @@ fn only_a_unit_that_is_not_etcds_own_has_to_be_changed_by_the_user() {
 
     let mut shared = agreed(Content::Empty);
     shared.node(1).process.as_mut().unwrap().shared_unit = store();
-    assert_eq!(shared.findings(true), ["!etcd-starter icc-etcd-1", "replaces-etcd"]);
+    assert_eq!(shared.findings(true), ["!etcd-starter icc-etcd-1"]);
 }
 
 #[test]
