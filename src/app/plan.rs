@@ -94,10 +94,7 @@ impl PlanFiles {
                 if error.kind() == io::ErrorKind::NotFound =>
             {
                 let placeholder = |member: &Member| {
-                    let key = loaded.cluster.tls.key_of(&member.name);
-                    let files = NodeFiles::placeholder(key, Arc::clone(&loaded.etcd));
-                    let client_address = loaded.client_addresses.get(&member.name).copied();
-                    (member.name.clone(), NodeFiles { client_address, ..files })
+                    (member.name.clone(), NodeFiles::for_member(loaded, &member.name))
                 };
                 (loaded.cluster.members.iter().map(placeholder).collect(), Some((what, path)))
             }
@@ -142,8 +139,7 @@ pub(crate) fn assumed_surveys(
 ) -> BTreeMap<MemberName, SurveyedNode> {
     let assumed = SurveyedNode::new(Facts::assumed(release), &loaded.etcd);
     let survey = |Member { name, .. }: &Member| {
-        let client_address = loaded.client_addresses.get(name).copied();
-        (name.clone(), assumed.clone().with_client_address(client_address))
+        (name.clone(), assumed.clone().for_files(&NodeFiles::for_member(loaded, name)))
     };
     let mut surveys: BTreeMap<_, _> = loaded.cluster.members.iter().map(survey).collect();
     FirewallPlan::new(&loaded.cluster, loaded.firewall.as_ref(), &surveys, &[], Rules::ALL)

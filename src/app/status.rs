@@ -21,7 +21,7 @@ use crate::{
     event::words::list,
     logic::{
         connect::{Client, client_status::ClientStatus, members_ca::MembersCa},
-        findings::{Diagnosis, FindingId, Key, Occasion, decide, found, values},
+        findings::{Diagnosis, FindingId, Findings, Key, Occasion, decide, found, values},
         reconcile::{KnownCluster, tls_move_finding, unfinished_restore},
         status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Obstacle, Reach, Readings, Status},
         status_checks::{node_report::NodeReport, served::ServedCertificates},
@@ -62,14 +62,21 @@ pub(crate) struct StatusReport {
     pub is_switched_off: bool,
     /// Caveats about how the members were asked, as sentences.
     pub notes: Vec<String>,
+    /// What could not be checked, such as for lack of sudo, as sentences.
+    pub unchecked: Vec<String>,
     /// Everything that has a remedy, such as an unfinished operation or a slow machine.
-    pub warnings: Vec<Diagnosis>,
+    pub warnings: Findings,
     /// When the first of the certificates that the members serve expires.
     pub certificate_end_unix: Option<i64>,
     pub now_unix: i64,
 }
 
 impl StatusReport {
+    /// Adds a finding about this computer, which the query cannot know.
+    pub(crate) fn add(&mut self, finding: Option<Diagnosis>) {
+        self.warnings = decide(self.warnings.iter().cloned().chain(finding), Occasion::Status);
+    }
+
     /// The one list of findings.
     pub(crate) fn findings(&self) -> impl Iterator<Item = &Diagnosis> {
         self.warnings.iter().chain(&self.backups.warnings)
@@ -219,12 +226,12 @@ fn query_with_warning_days(
         now_unix,
         warning_days,
     };
-    let mut warnings =
-        decide(evidence.findings(member_warnings, &mut backups), Occasion::Status).to_vec();
+    let (mut detected, unchecked) = evidence.findings(member_warnings, &mut backups);
     backups.warnings = decide(backups.warnings, Occasion::Status).to_vec();
     if depth >= Depth::Verdict {
-        warnings.extend(evidence.blind_spots(&backups));
+        detected.extend(evidence.blind_spots(&backups));
     }
+    let warnings = decide(detected, Occasion::Status);
     if warnings.is_empty() {
         notes.extend(evidence.edit_note());
     }
@@ -236,7 +243,8 @@ fn query_with_warning_days(
         applications: trust.application_states(vault.applications()),
         is_switched_off,
         notes,
-        warnings: warnings.into_iter().map(|warning| warning.for_cluster(&argument)).collect(),
+        unchecked,
+        warnings: warnings.for_cluster(&argument),
         certificate_end_unix: served.end_unix(),
         now_unix,
     })
@@ -311,7 +319,7 @@ fn with_summaries(
 ) -> BackupStatus {
     let now_unix = jiff::Timestamp::now().as_second();
     for (node, report) in reports {
-        let is_unlisted = (loaded.etcd.backup.is_none() && report.files.schedule.is_some())
+        let is_unlisted = (loaded.etcd.backup.is_none() && report.files.values.schedule.is_some())
             || status.unreachable.iter().any(|(name, _)| name == node);
         if is_unlisted && let Some(timer) = &report.timer {
             status.add_summary(node, timer, report.backup.as_ref(), now_unix);

@@ -248,7 +248,7 @@ impl Assessment {
         let (file, replaced) = file_version::next_record(inputs, all, &differences);
 
         let observer = observe::Observer { inputs, surveys: all, existing: existing.as_deref() };
-        let observation = observer.observe(!undone.is_empty());
+        let observation = observer.observe(&differences);
         let known = existing.as_deref().and_then(|existing| {
             inputs.next_lock(existing, all, &differences, observation.older_file)
         });

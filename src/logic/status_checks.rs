@@ -5,6 +5,7 @@ pub mod client_port;
 mod drift;
 pub mod installed;
 pub mod members;
+pub mod next_start;
 pub mod node_report;
 pub mod records;
 pub mod served;
@@ -25,11 +26,14 @@ use crate::{
     logic::{
         connect::{client_network, client_status::ClientStatus, members_ca::MembersCa},
         findings::{Diagnosis, FindingId, Fix, Key, found, values, warning},
-        reconcile::{folder_age::FolderAge, unfinished_upgrade},
+        reconcile::{
+            folder_age::{FolderAge, FolderVersion},
+            unfinished_upgrade,
+        },
         spec::Spec,
         status::{Health, Status},
         steps::NodeFiles,
-        survey::endpoint::is_all_plain,
+        survey::{Answer, endpoint::is_all_plain},
     },
 };
 
@@ -40,6 +44,7 @@ pub struct Observed<'a> {
     pub polled: &'a Cluster,
     pub node_files: &'a BTreeMap<MemberName, NodeFiles>,
     pub applications: &'a [ClientStatus],
+    pub folder: &'a FolderVersion,
     /// `false` for an imported cluster that no run has changed yet.
     pub is_managed: bool,
     /// The cluster's ID in `cluster.lock`.
@@ -56,27 +61,32 @@ pub struct Observed<'a> {
     pub members_ca: Option<MembersCa>,
     pub served: &'a ServedCertificates,
     pub reports: &'a BTreeMap<MemberName, NodeReport>,
-    pub records: Records,
 
     pub now_unix: i64,
     pub warning_days: i32,
 }
 
-pub struct Detected {
+pub struct CheckResults {
     pub findings: Vec<Diagnosis>,
     pub age: FolderAge,
 }
 
 impl Observed<'_> {
-    pub fn detect(&self) -> Detected {
-        let drift = Drift::new(self);
+    pub fn detect(&self) -> CheckResults {
+        let histories = self.reports.iter().map(|(node, report)| (node, &report.history));
+        let members = members::in_both(&self.polled.members, self.status);
+        let records = Records::new(self.folder, histories.collect(), &members);
+        let drift = Drift::new(self, &records);
+        let ports = self.client_ports(&records);
         let mut served = self.served.clone();
-        if drift.age == FolderAge::Older && !self.records.folder.is_edited() {
+        if drift.age == FolderAge::Older && !self.folder.is_edited() {
             served.rule_out_local_renewal();
         }
 
         let mut all = self.status.findings();
-        if !self.is_managed {
+        if self.is_managed {
+            all.extend(next_start::findings(self, drift.age));
+        } else {
             all = all.into_iter().map(before_takeover).collect();
         }
         if !self.has_local_fault {
@@ -90,21 +100,51 @@ impl Observed<'_> {
         }
         all.extend(self.outdated_applications());
         all.extend(client_network::finding(self.spec));
-
-        let (of_newer_rules, lockouts): (Vec<_>, Vec<_>) =
-            self.lockouts().into_iter().partition(|found| {
-                drift.age == FolderAge::Older && found.is(Key::NO_CLIENT_ADMITTED_NOT_APPLIED)
-            });
-        all.extend(lockouts);
+        all.extend(self.lockouts(&ports));
         all.extend(drift.warning());
 
-        let is_reported = all.iter().any(|finding| {
-            finding.is(Key::CERTIFICATE_NOT_INSTALLED_OLDER)
-                || finding.is(Key::CERTIFICATE_NOT_INSTALLED_OLDER_DUE)
+        // A certificate that is due has a warning, which says the same.
+        let is_due = served.is_older_copy_due(self.now_unix, self.warning_days);
+        let renewed = if is_due { Vec::new() } else { served.newer_than_folder() };
+        all.extend(drift.note(&renewed, ports.has_newer_rules()));
+        CheckResults { findings: all, age: drift.age }
+    }
+
+    /// Sentences about what could not be checked, so that nobody takes it for checked.
+    pub fn unchecked(&self) -> Vec<String> {
+        let mut sentences = Vec::new();
+        let mut add = |what: &str, lacks: &dyn Fn(Option<&NodeReport>) -> bool| {
+            let answers = self.status.answers().map(|seen| &seen.node);
+            let nodes: Vec<_> = answers.filter(|node| lacks(self.reports.get(*node))).collect();
+            if !nodes.is_empty() {
+                sentences.push(format!("Not checked on {}: {what}.", list(&nodes)));
+            }
+        };
+        let without_root = |report: Option<&NodeReport>, test: fn(&NodeReport) -> bool| {
+            report.is_some_and(|report| !report.history.is_read_as_root() && test(report))
+        };
+
+        add("the settings and the firewall, which need an SSH login without a prompt", &|report| {
+            report.is_none()
         });
-        let renewed = if is_reported { Vec::new() } else { served.newer_than_folder() };
-        all.extend(drift.note(&renewed, !of_newer_rules.is_empty()));
-        Detected { findings: all, age: drift.age }
+        add("the settings, which this user cannot read", &|report| {
+            without_root(report, |report| !report.files.has_readable_settings())
+        });
+        add("the firewall's rules, which need sudo without a prompt", &|report| {
+            without_root(report, |report| report.client_port.filtered_by.is_some())
+        });
+        add(
+            "which folder has made the last change, which needs sudo until the next one",
+            &|report| without_root(report, |report| report.history.last_run == Answer::Unknown),
+        );
+        add("whether etcd has restarted since its settings changed, which needs root", &|report| {
+            without_root(report, |_| true)
+        });
+        sentences
+    }
+
+    fn reports_of_running_members(&self) -> impl Iterator<Item = (&MemberName, &NodeReport)> {
+        self.status.answers().filter_map(|seen| self.reports.get_key_value(&seen.node))
     }
 
     /// Whether `findings` could change if the folder turned out to be older than the cluster.
@@ -163,8 +203,18 @@ impl Observed<'_> {
         }
     }
 
+    fn client_ports<'r>(&'r self, records: &'r Records<'r>) -> ClientPorts<'r> {
+        ClientPorts {
+            nodes: self.reports.iter().map(|(node, report)| (node, &report.client_port)).collect(),
+            cluster: self.polled,
+            status: self.status,
+            policy: self.spec.firewall.as_ref(),
+            records,
+        }
+    }
+
     /// What keeps the connected applications out, as the nodes see it.
-    fn lockouts(&self) -> Vec<Diagnosis> {
+    fn lockouts(&self, ports: &ClientPorts<'_>) -> Vec<Diagnosis> {
         let connected = self.applications.iter().filter(|status| status.expires_unix.is_some());
         let clients: Vec<_> = connected.map(|status| &status.client).collect();
         if clients.is_empty() {
@@ -176,12 +226,6 @@ impl Observed<'_> {
             return vec![warning(Key::NO_TLS, None, values!())];
         }
 
-        let ports = ClientPorts {
-            nodes: self.reports.iter().map(|(node, report)| (node, &report.client_port)).collect(),
-            cluster: self.polled,
-            status: self.status,
-            policy: self.spec.firewall.as_ref(),
-        };
         let mut all = ports.closed(&list(&clients));
         // If a member's own certificate has expired, its clients are not to blame.
         if self.served.end_unix().is_some_and(|end| end > self.now_unix) {

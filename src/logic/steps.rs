@@ -1,5 +1,6 @@
 //! Builds the tasks of each step from a node's facts and [`NodeInputs`]. This module does no I/O.
 
+pub mod applied;
 pub mod assignment;
 pub mod backup;
 pub mod certificates;

@@ -51,14 +51,8 @@ pub(crate) fn list(loaded: &LoadedCluster) -> io::Result<Vec<ClientCertificate>>
     Ok(connected.chain(beside_ca).collect())
 }
 
-/// Warns of each certificate that expires soon. If the members' certificates are due too, leaves out
-/// those that their renewal replaces.
-pub(crate) fn warnings(
-    loaded: &LoadedCluster,
-    now_unix: i64,
-    warning_days: i32,
-    members_are_due: bool,
-) -> Vec<Diagnosis> {
+/// Warns of each certificate that expires soon.
+pub(crate) fn warnings(loaded: &LoadedCluster, now_unix: i64, warning_days: i32) -> Vec<Diagnosis> {
     let certificates = match list(loaded) {
         Ok(certificates) => certificates,
         Err(error) => {
@@ -74,9 +68,7 @@ pub(crate) fn warnings(
     let mut warnings = Vec::new();
     for certificate in certificates {
         let expiry = Expiry { end_unix: certificate.end_unix, now_unix };
-        let is_renewed_with_members = !matches!(certificate.renewed_by, RenewedBy::Connect(_));
-        let is_covered = members_are_due && is_renewed_with_members;
-        if expiry.is_within(warning_days) && !is_covered {
+        if expiry.is_within(warning_days) {
             warnings.push(expiry_warning(certificate, expiry, &cluster));
         }
     }

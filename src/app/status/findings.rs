@@ -1,24 +1,27 @@
 //! Completes the facts about a cluster and its folder, and hands them to the checks of `status`.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use super::{DIAGNOSIS_WAIT, Trust};
+use super::Trust;
 use crate::{
     app::{certificates::client_expiry, cluster_file::LoadedCluster, keys, lock_file},
     cluster::{Member, MemberName, extra_name::ExtraName},
     logic::{
-        findings::{Diagnosis, FindingId, Key, found, values},
-        reconcile::folder_age::FolderAge,
+        findings::{Diagnosis, Key, found, values},
+        reconcile::folder_age::{FolderAge, FolderVersion},
         status::{Health, MemberStatus, NoAnswerKind, Status},
         status_checks::{
-            Detected, Observed, advise_newer_folder, client_port::ClientPort,
-            node_report::NodeReport, records::Records, served::ServedCertificates,
+            CheckResults, Observed, advise_newer_folder, node_report::NodeReport, records::Records,
+            served::ServedCertificates,
         },
         steps::backup::status::BackupStatus,
     },
     pki::extra_names,
     runtime::engine::{Vault, status::StatusReader},
 };
+
+/// The longest wait for sudo and a second report.
+const ROOT_WAIT: Duration = Duration::from_secs(5);
 
 pub(super) struct Evidence<'a> {
     pub loaded: &'a LoadedCluster,
@@ -34,41 +37,40 @@ pub(super) struct Evidence<'a> {
 }
 
 impl Evidence<'_> {
-    /// `of_members` has the unfinished operations and the slow machines.
+    /// The findings, and sentences about what could not be checked. `of_members` has the unfinished
+    /// operations and the slow machines.
     pub(super) fn findings(
         &self,
         of_members: Vec<Diagnosis>,
         backups: &mut BackupStatus,
-    ) -> Vec<Diagnosis> {
-        let Self { loaded, status, trust, now_unix, warning_days, .. } = *self;
-        let reports = self.reports_with_client_ports();
-        let mut observed = self.observed(&reports);
-        let mut detected = observed.detect();
+    ) -> (Vec<Diagnosis>, Vec<String>) {
+        let Self { loaded, vault, trust, now_unix, warning_days, .. } = *self;
+        let folder = vault.folder_version();
 
-        // The nodes' records take sudo, so they are read only if something differs.
-        let so_far = detected.findings.iter().chain(&of_members).chain(&backups.warnings);
-        if observed.depends_on_folder_age(so_far) {
-            observed.records = self.reader.read_change_records(status);
-            detected = observed.detect();
-        }
-
-        let Detected { findings, age } = detected;
-        let mut all = [trust.local_faults.clone(), of_members, findings].concat();
-        let renewals = [FindingId::CertificateDates, FindingId::CaExpires, FindingId::CaExpired];
-        let members_are_due = all.iter().any(|finding| {
-            renewals.iter().any(|id| finding.id() == *id)
-                || finding.is(Key::CERTIFICATE_NOT_INSTALLED_OLDER_DUE)
+        // sudo is used only for the firewall's rules, or if something differs that no public record explains.
+        let observed = self.observed(&folder);
+        let first = observed.detect().findings;
+        let so_far = first.iter().chain(&of_members).chain(&backups.warnings);
+        let needs_age = observed.depends_on_folder_age(so_far);
+        let reports = self.reports_as_root(|report| {
+            Observed::has_clients(vault.applications())
+                || (needs_age && Records::needs_root(&folder, &report.history))
         });
-        all.extend(client_expiry::warnings(loaded, now_unix, warning_days, members_are_due));
+
+        let observed = Observed { reports: &reports, ..observed };
+        let CheckResults { findings, age } = observed.detect();
+        let mut all = [trust.local_faults.clone(), of_members, findings].concat();
+        all.extend(client_expiry::warnings(loaded, now_unix, warning_days));
         all.extend(client_expiry::reminders(loaded, now_unix, warning_days));
         if age != FolderAge::Current {
             all.iter_mut().chain(&mut backups.warnings).for_each(advise_newer_folder);
         }
-        all
+        (all, observed.unchecked())
     }
 
-    fn observed<'a>(&'a self, reports: &'a BTreeMap<MemberName, NodeReport>) -> Observed<'a> {
-        let Self { loaded, vault, status, served, trust, now_unix, warning_days, .. } = *self;
+    fn observed<'a>(&'a self, folder: &'a FolderVersion) -> Observed<'a> {
+        let Self { loaded, vault, status, served, reports, trust, now_unix, warning_days, .. } =
+            *self;
         let node_files = vault.node_files();
         let certificates = node_files.values().map(|files| files.cert.as_bytes());
         let lacks_address = |member: &&Member| {
@@ -97,7 +99,7 @@ impl Evidence<'_> {
             members_ca: trust.members_ca,
             served,
             reports,
-            records: Records::new(vault.folder_version(), &[], 0),
+            folder,
             now_unix,
             warning_days,
         }
@@ -134,23 +136,22 @@ impl Evidence<'_> {
         })
     }
 
-    /// Reads the client ports again as root, where sudo works without a prompt.
-    fn reports_with_client_ports(&self) -> BTreeMap<MemberName, NodeReport> {
-        let mut reports = self.reports.clone();
-        if !Observed::has_clients(self.vault.applications()) {
-            return reports;
-        }
-        let lacks_root = |member: &MemberStatus| {
+    /// All reports, with those that `needs_root` selects read again where sudo works without a prompt.
+    fn reports_as_root(
+        &self,
+        needs_root: impl Fn(&NodeReport) -> bool,
+    ) -> BTreeMap<MemberName, NodeReport> {
+        let is_asked = |member: &MemberStatus| {
             let mut own = self.reports.iter().filter(|(node, _)| node.as_str() == member.name);
-            own.any(|(_, report)| !report.client_port.is_read_as_root)
+            own.any(|(_, report)| !report.history.is_read_as_root() && needs_root(report))
         };
+        let script =
+            NodeReport::script(&self.loaded.cluster, !self.vault.applications().is_empty());
 
-        let script = ClientPort::script(&self.loaded.cluster).build();
-        for (node, output) in self.reader.read_all(self.status, &script, DIAGNOSIS_WAIT, lacks_root)
-        {
-            if let Some(report) = reports.get_mut(&node) {
-                report.client_port = ClientPort::parse(&output);
-            }
+        let mut reports = self.reports.clone();
+        for (node, output) in self.reader.read_all(self.status, &script, ROOT_WAIT, is_asked) {
+            let report = NodeReport::parse(&node, &output);
+            reports.insert(node, report);
         }
         reports
     }

@@ -55,7 +55,7 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
 
     let depth = if args.prometheus || global.quiet { Depth::Verdict } else { Depth::Causes };
     let mut report = app::status::query(&loaded, connector, depth)?;
-    report.warnings.extend(outdated_key);
+    report.add(outdated_key);
     if args.prometheus {
         stream::stdout().write_all(metrics(&loaded, &report)?.as_bytes())?;
         return Ok(Exit::Success);
@@ -78,7 +78,8 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
         let rest = if global.quiet {
             text::reasons(&report, paint)
         } else {
-            text::details(&report, paint)
+            let unchecked = if global.verbose { text::unchecked(&report) } else { String::new() };
+            text::details(&report, paint) + &unchecked
         };
         wrap(&(verdict + &rest), terminal_width())
     };

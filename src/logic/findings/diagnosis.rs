@@ -295,6 +295,11 @@ impl Diagnosis {
         Self { remedy_key: Some(key.to_owned()), named_fixes, ..self }
     }
 
+    /// Whether [`Self::with_remedy_of`] has given it the remedy of `key`.
+    pub fn has_remedy_of(&self, key: Key) -> bool {
+        self.remedy_key.as_deref() == Some(key.as_str())
+    }
+
     /// Words the problem.
     ///
     /// # Panics

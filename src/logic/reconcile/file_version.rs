@@ -7,16 +7,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use itertools::Itertools;
-
 use super::Inputs;
 use crate::{
     cluster::{Cluster, Digest, MemberName, backup::BackupPolicy, firewall::FirewallPolicy},
-    event::Step,
     logic::{
         record::change::{Difference, Subject},
-        script::{Script, Task, layout::STATE_DIR, task_name},
-        steps::{NodeFiles, SurveyedNode, files::DURABLE},
+        steps::{NodeFiles, SurveyedNode},
         survey::records::{FileVersion, ReplacedValue},
     },
 };
@@ -34,14 +30,26 @@ impl FileVersion {
     ) -> Digest {
         let mut lines = Vec::new();
         for (name, files) in materials {
+            // Without `..`, a new field does not compile until it is hashed, or left out here. A key
+            // that is not set has to add no line, or every existing folder would look edited.
+            let NodeFiles {
+                ca,
+                cert,
+                etcd,
+                client_address,
+                client,
+                root_user,
+                key: _,
+                archives: _,
+            } = files;
             lines.extend(cluster.member(name).map(|member| format!("{name} {}", member.address)));
-            lines.extend(files.client_address.map(|address| format!("clients {address}")));
-            lines.extend([files.ca.clone(), files.cert.clone()]);
-            lines.extend(files.client.iter().flat_map(|c| [c.ca.clone(), c.cert.clone()]));
-            lines.extend(files.root_user.iter().map(|root_user| root_user.cert.clone()));
-            lines.extend(files.etcd.version.map(|version| version.to_string()));
-            lines.extend(files.etcd.variables().map(|(key, value)| format!("{key}={value}")));
-            if let Some(BackupPolicy { schedule, keep, dir, after }) = &files.etcd.backup {
+            lines.extend(client_address.map(|address| format!("clients {address}")));
+            lines.extend([ca.clone(), cert.clone()]);
+            lines.extend(client.iter().flat_map(|c| [c.ca.clone(), c.cert.clone()]));
+            lines.extend(root_user.iter().map(|root_user| root_user.cert.clone()));
+            lines.extend(etcd.version.map(|version| version.to_string()));
+            lines.extend(etcd.variables().map(|(key, value)| format!("{key}={value}")));
+            if let Some(BackupPolicy { schedule, keep, dir, after }) = &etcd.backup {
                 lines.push(format!("backup {schedule} {keep} {dir}"));
                 lines.extend(after.clone());
             }
@@ -66,25 +74,6 @@ impl FileVersion {
         let in_lock = inputs.known.and_then(|lock| lock.file.as_ref()).filter(|_| lacks_node);
         let serials = newest(surveys).into_iter().chain(in_lock).map(|file| file.serial);
         Self { serial: serials.max().unwrap_or(0), digest: inputs.digest.clone() }
-    }
-
-    pub(super) fn task(&self, step: Step, replaced: &[ReplacedValue]) -> Task {
-        let variables = Script::builder()
-            .var("state", STATE_DIR)
-            .var("version", format!("{} {}", self.serial, self.digest))
-            .var("replaced", replaced.iter().join(" "));
-
-        let probe = variables.clone().line(
-            r#"{ grep -qsx "$version" "$state/applied" && grep -qsx "$replaced" "$state/replaced"; } || { echo 'not noted yet'; exit 1; }"#,
-        );
-        let change = variables.include(DURABLE).include(include_str!("file_version.sh"));
-        Task::new(
-            step,
-            task_name::APPLIED,
-            "Note which cluster file was applied",
-            probe.build(),
-            change.build(),
-        )
     }
 }
 
@@ -158,33 +147,25 @@ pub struct ChangeHistory {
 }
 
 impl ChangeHistory {
-    /// Prints a node's records. Only root can read them.
-    pub fn script() -> Script {
-        Script::new(format!("cat {STATE_DIR}/applied {STATE_DIR}/replaced 2>/dev/null || :\n"))
-    }
-
-    /// Parses the output of [`Self::script`] on each node.
-    pub fn parse<'a>(outputs: impl Iterator<Item = &'a String>) -> Self {
-        let nodes = outputs.map(|output| {
-            let applied = output.lines().next().and_then(FileVersion::parse);
-            (applied, output.split_whitespace().filter_map(ReplacedValue::parse).collect())
-        });
-        Self::new(&nodes.collect::<Vec<_>>())
-    }
-
-    fn of(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Self {
+    pub(super) fn of(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Self {
         let nodes =
             surveys.values().map(|node| (node.facts.applied.clone(), node.facts.replaced.clone()));
         Self::new(&nodes.collect::<Vec<_>>())
     }
 
-    fn new(nodes: &[(Option<FileVersion>, Vec<ReplacedValue>)]) -> Self {
+    /// `nodes` has the last run of each node, and the values that runs have replaced there.
+    pub fn new(nodes: &[(Option<FileVersion>, Vec<ReplacedValue>)]) -> Self {
         let serial = |applied: &Option<FileVersion>| applied.as_ref().map(|file| file.serial);
         let newest = nodes.iter().map(|(applied, _)| applied.clone()).max_by_key(serial).flatten();
         let latest = nodes.iter().filter(|(applied, _)| serial(applied) == serial(&newest));
         let values: BTreeSet<_> = latest.flat_map(|(_, replaced)| replaced).collect();
         let replaced = values.into_iter().map(|value| (value.fingerprint, value.serial)).collect();
         Self { newest, replaced }
+    }
+
+    /// `false` without root, and on nodes that quorate 0.2 has changed last.
+    pub fn knows_replaced_values(&self) -> bool {
+        !self.replaced.is_empty()
     }
 
     /// Whether another file than the one with `digest` was applied after the run with `seen`.
@@ -194,8 +175,21 @@ impl ChangeHistory {
         })
     }
 
+    /// Whether a file with `digest` and these `differences`, whose last run was the one with `seen`,
+    /// is out of date: it has missed a run and brings nothing new, or it would undo one.
+    pub(super) fn outdates(
+        &self,
+        seen: Option<&FileVersion>,
+        digest: &Digest,
+        differences: &[Difference],
+    ) -> bool {
+        let is_unedited = seen.is_some_and(|seen| seen.digest == *digest);
+        (is_unedited && self.is_ahead_of(seen, digest))
+            || differences.iter().any(|difference| self.is_undone_by(seen, difference))
+    }
+
     /// Whether a run after the one with `seen` has replaced the value that `difference` asks for.
-    pub(super) fn is_undone_by(&self, seen: Option<&FileVersion>, difference: &Difference) -> bool {
+    pub fn is_undone_by(&self, seen: Option<&FileVersion>, difference: &Difference) -> bool {
         self.replaced.get(&fingerprint(difference, Side::New)).copied()
             > seen.map(|file| file.serial)
     }
@@ -233,9 +227,14 @@ pub(super) fn is_behind(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, Surve
         && !inputs.request.consents.accept_older_file
 }
 
-/// Whether another copy has changed the cluster, and this file is unedited since its last run. This
-/// check needs no record of replaced values, which nodes last changed by quorate 0.2 lack.
-pub(super) fn is_older(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, SurveyedNode>) -> bool {
-    let last = inputs.known.and_then(|lock| lock.file.as_ref());
-    is_behind(inputs, surveys) && last.is_some_and(|last| last.digest == *inputs.digest)
+/// Whether the file, which has these `differences`, is out of date. `status` applies the same rule.
+pub(super) fn is_older(
+    inputs: Inputs<'_>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    differences: &[Difference],
+) -> bool {
+    let seen = inputs.known.and_then(|lock| lock.file.as_ref());
+    inputs.keeps_lock
+        && !inputs.request.consents.accept_older_file
+        && ChangeHistory::of(surveys).outdates(seen, inputs.digest, differences)
 }

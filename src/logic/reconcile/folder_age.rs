@@ -55,26 +55,24 @@ impl FolderVersion {
         matches!(self.last_run, LastRun::Recorded { is_finished: true, .. }) && !self.is_edited()
     }
 
-    /// The rule by which `up` refuses a folder that has these `differences`.
+    /// Whether the folder, which has these `differences`, has missed a run.
     pub fn is_older_than(&self, history: &ChangeHistory, differences: &[Difference]) -> bool {
-        let seen = self.last_file();
-        let is_unedited = seen.is_some() && !self.is_edited();
-        (is_unedited && history.is_ahead_of(seen, &self.digest))
-            || differences.iter().any(|difference| history.is_undone_by(seen, difference))
+        history.outdates(self.last_file(), &self.digest, differences)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::logic::record::change::Subject;
+    use crate::logic::{record::change::Subject, survey::records::ReplacedValue};
 
     #[test]
     fn a_folder_is_older_if_it_has_missed_a_run_and_brings_nothing_new() {
         let digest = |text: &str| Digest::of(text.as_bytes());
         let replaced = digest("version=3.5.1");
-        let record = format!("2 {}\n2:{}\n", digest("second"), replaced.short());
-        let history = ChangeHistory::parse([record, String::new()].iter());
+        let replaced = ReplacedValue::parse(&format!("2:{}", replaced.short())).unwrap();
+        let newest = FileVersion { serial: 2, digest: digest("second") };
+        let history = ChangeHistory::new(&[(Some(newest), vec![replaced]), (None, Vec::new())]);
 
         for (serial, locked, present, version, is_older) in [
             (1, "first", "first", "3.6.2", true),

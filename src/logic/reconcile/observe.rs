@@ -20,6 +20,7 @@ use crate::{
             RestoreRequest, Rule, Rules, Scope, Settings, Space, TlsProgress, TlsRequest, Trust,
             Unit, placeholder_id,
         },
+        record::change::Difference,
         script::task_name,
         steps::{
             ExistingCluster, NodeInputs, Operation, OperationKind, Role, SurveyedNode,
@@ -42,7 +43,7 @@ pub(super) struct Observer<'a> {
 }
 
 impl<'a> Observer<'a> {
-    pub(super) fn observe(self, undoes_changes: bool) -> Observed {
+    pub(super) fn observe(self, differences: &[Difference]) -> Observed {
         let kept_trust = self.kept_trust();
         let members = &self.inputs.cluster.members;
         let calculated = Identity::predict(self.inputs.cluster).cluster;
@@ -56,8 +57,7 @@ impl<'a> Observer<'a> {
                 .lock()
                 .map(|lock| Lock { index: lock.index, members: self.lock_members(lock) }),
             has_member_list: self.member_list().is_some(),
-            older_file: undoes_changes
-                || file_version::is_older(self.inputs, self.surveys)
+            older_file: file_version::is_older(self.inputs, self.surveys, differences)
                 || self.drops_unseen_ca()
                 || self.has_missed_takeover(),
             kept_trust,

@@ -11,7 +11,7 @@ use crate::{
             task_name,
         },
         steps::{
-            Assignment, NodeContext, NodeInputs,
+            Assignment, NodeContext, NodeInputs, applied,
             assignment::step_of,
             backup::{restore, save, schedule},
             certificates,
@@ -60,10 +60,8 @@ pub fn assigned_tasks(step: Step, assignment: &Assignment, node: &NodeContext<'_
     let node = NodeContext { member: &member, files: &files, inputs: &inputs, ..*node };
 
     let mut tasks = tasks_of_actions(step, assignment, &node);
-    if assignment.steps().last() == Some(step)
-        && let Some(file) = &assignment.file
-    {
-        let record = file.task(step, &assignment.replaced);
+    if assignment.steps().last() == Some(step) && assignment.file.is_some() {
+        let record = applied::task(step, node.cluster, Some(assignment));
         // The file's version is recorded before a move to TLS becomes final, so that an outdated
         // copy of the cluster folder always finds that record on a finished node.
         if assignment.kind == ChangeKind::FinishTlsMove {

@@ -330,7 +330,9 @@ impl<'a> PlanText<'a> {
 
     fn fingerprint(&self, text_of: fn(&Script) -> String) -> String {
         let mut parts = Vec::new();
-        for (member, task) in self.steps.iter().flat_map(|(_, tasks)| tasks) {
+        // The record only repeats the other tasks, and the saved plans of older releases lack it.
+        let tasks = self.steps.iter().flat_map(|(_, tasks)| tasks);
+        for (member, task) in tasks.filter(|(_, task)| task.id.name != task_name::APPLIED) {
             let undo = task.undo.as_ref().map(text_of).unwrap_or_default();
             parts.extend([member.name.to_string(), task.id.to_string()]);
             parts.extend([text_of(&task.probe), text_of(&task.change), undo]);

@@ -93,7 +93,8 @@ fn step_functions(cluster: &Cluster, nodes: &[NodeContext<'_>]) -> String {
 /// Whether a task is one of the last of the Start step, which can finish only with a quorum.
 fn waits_for_quorum(task: &Task) -> bool {
     task.id.step == Step::Start
-        && [task_name::READY, task_name::JOINED].contains(&task.id.name.as_str())
+        && [task_name::READY, task_name::JOINED, task_name::APPLIED]
+            .contains(&task.id.name.as_str())
 }
 
 fn preamble(cluster: &Cluster, jump: Option<&str>, basis: Basis, names: &[&str]) -> String {

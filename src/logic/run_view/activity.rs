@@ -40,8 +40,11 @@ impl Activities {
 
     /// What a user would type instead of running the task's script.
     pub fn command(&self, node: &MemberName, task: &TaskPlan) -> Option<String> {
-        // Nobody types anything to wait for a quorum, or for quorate's own note of the join.
-        if matches!(task.id.name.as_str(), task_name::READY | task_name::JOINED) {
+        // Nobody types anything to wait for a quorum, or for quorate's own notes.
+        if matches!(
+            task.id.name.as_str(),
+            task_name::READY | task_name::JOINED | task_name::APPLIED
+        ) {
             return None;
         }
 

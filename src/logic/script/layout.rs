@@ -77,6 +77,8 @@ pub const MIN_FREE_KIB: u64 = 300 << 10;
 /// quorate's state directory on a node. It has the files staged for a configuration change, the
 /// files that such a change has replaced, and the version of the last applied cluster file.
 pub const STATE_DIR: &str = "/var/lib/quorate-node";
+/// A second name for the state directory's `applied`, under which any user can read it.
+pub const APPLIED_RECORD: &str = "/var/lib/quorate-applied";
 /// Lists an earlier attempt's data directories, from its stop until they are renamed.
 pub const ATTEMPT_NOTE: &str = "/var/lib/quorate-node/attempt";
 

@@ -125,7 +125,7 @@ pub const STARTER_SUFFIX: &str = "-starter";
 
 /// Whether no lesson teaches the task, so that quorate does it even in a step by hand.
 pub fn is_extra(name: &str) -> bool {
-    [AFTER_BOOT, BACKUP_SCHEDULE, JOINED].contains(&name)
+    [AFTER_BOOT, APPLIED, BACKUP_SCHEDULE, JOINED].contains(&name)
 }
 
 /// Whether the task is the substance of its step in a setup. The step is done by hand only if

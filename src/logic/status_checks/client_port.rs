@@ -5,27 +5,29 @@ use std::{
     net::{IpAddr, SocketAddr},
 };
 
+use super::records::{Origin, Records};
 use crate::{
-    cluster::{Cluster, MemberName, firewall::FirewallPolicy},
+    cluster::{
+        Cluster, MemberName,
+        firewall::{FirewallPolicy, Network},
+    },
     event::words::list,
     logic::{
         findings::{Diagnosis, Key, found, values},
         script::{Script, ScriptBuilder},
         status::Status,
         survey::{
-            firewall::READ_FIREWALL,
+            firewall::{Firewall, READ_FIREWALL},
             firewall_survey::{FirewallSurvey, PRINT_CALLER},
         },
     },
 };
 
-/// One node's view of its client port.
+/// One node's view of its client port. Only root is sure to see the firewall's rules and etcd's log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClientPort {
-    /// Only root is sure to see the firewall's rules and etcd's log.
-    pub is_read_as_root: bool,
     /// The firewall that closes the port, unless a rule admits the source.
-    filtered_by: Option<String>,
+    pub(super) filtered_by: Option<String>,
     survey: FirewallSurvey,
     /// The sources whose handshake has failed on a certificate in the last minute.
     refused: BTreeSet<IpAddr>,
@@ -51,7 +53,6 @@ impl ClientPort {
             sockets.map(|socket| socket.ip().to_canonical()).collect()
         };
         Self {
-            is_read_as_root: output.lines().any(|line| line == "root"),
             filtered_by: values("filtered-by ").next().map(str::to_owned),
             survey: FirewallSurvey::parse(output),
             refused: sources("refused "),
@@ -59,26 +60,36 @@ impl ClientPort {
             has_local_client: !sources("local-client ").is_empty(),
         }
     }
+
+    fn running_firewall(&self) -> Option<&Firewall> {
+        self.survey.firewall.as_ref().filter(|firewall| !firewall.is_stopped)
+    }
 }
 
 /// The client ports of the nodes that have answered, and what they are compared with.
-pub struct ClientPorts<'a> {
+pub(super) struct ClientPorts<'a> {
     pub nodes: BTreeMap<&'a MemberName, &'a ClientPort>,
     pub cluster: &'a Cluster,
     pub status: &'a Status,
     pub policy: Option<&'a FirewallPolicy>,
+    pub records: &'a Records<'a>,
 }
 
 /// Why a firewall keeps the applications out.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Closure {
+    /// No rule admits a client, and this folder has none to add.
     NoRule,
+    /// No rule admits a client, although the folder's were applied.
+    RulesLost,
+    /// These clients of the folder have lost their rules. Others may still get in.
+    SomeRulesLost(Vec<Network>),
     RuleNotInstalled,
 }
 
 impl ClientPorts<'_> {
     /// `clients` names the connected applications.
-    pub fn closed(&self, clients: &str) -> Vec<Diagnosis> {
+    pub(super) fn closed(&self, clients: &str) -> Vec<Diagnosis> {
         let mut groups: BTreeMap<_, Vec<&MemberName>> = BTreeMap::new();
         for (&node, &port) in &self.nodes {
             if let Some(tool) = &port.filtered_by
@@ -89,20 +100,32 @@ impl ClientPorts<'_> {
         }
 
         let findings = groups.into_iter().map(|((closure, tool), nodes)| {
-            let key = match closure {
-                Closure::NoRule => Key::NO_CLIENT_ADMITTED,
-                Closure::RuleNotInstalled => Key::NO_CLIENT_ADMITTED_NOT_APPLIED,
+            let (key, lost) = match closure {
+                Closure::NoRule => (Key::NO_CLIENT_ADMITTED, Vec::new()),
+                Closure::RulesLost => (Key::NO_CLIENT_ADMITTED_LOST, Vec::new()),
+                Closure::SomeRulesLost(lost) => (Key::NO_CLIENT_ADMITTED_SOME_LOST, lost),
+                Closure::RuleNotInstalled => (Key::NO_CLIENT_ADMITTED_NOT_APPLIED, Vec::new()),
             };
-            found(key, None, values!(tool = tool, nodes = list(&nodes), clients = clients))
+            let (nodes, sources) = (list(&nodes), list(&lost));
+            found(
+                key,
+                None,
+                values!(tool = tool, nodes = nodes, clients = clients, sources = sources),
+            )
         });
         findings.collect()
     }
 
+    /// Whether a newer folder has removed the rule for one of this folder's clients.
+    pub(super) fn has_newer_rules(&self) -> bool {
+        let mut firewalls = self.nodes.values().filter_map(|port| port.running_firewall());
+        firewalls.any(|firewall| !self.missing_rules(firewall, Origin::NewerFolder).is_empty())
+    }
+
     /// Reports nothing if the firewall's rules could not be read.
     fn closure(&self, node: &MemberName, port: &ClientPort) -> Option<Closure> {
-        let firewall = port.survey.firewall.as_ref().filter(|firewall| !firewall.is_stopped)?;
-        let mut wanted = self.policy.iter().flat_map(|policy| &policy.clients);
-        if wanted.any(|client| firewall.lacks_client(*client)) {
+        let firewall = port.running_firewall()?;
+        if !self.missing_rules(firewall, Origin::ThisFolder).is_empty() {
             return Some(Closure::RuleNotInstalled);
         }
 
@@ -114,11 +137,26 @@ impl ClientPorts<'_> {
                 .connected
                 .iter()
                 .any(|source| !source.is_loopback() && !self.is_member(*source));
-        (may_be_closed && !has_client && !firewall.admits_a_client()).then_some(Closure::NoRule)
+        let is_closed = may_be_closed && !has_client && !firewall.admits_a_client();
+
+        let lost = self.missing_rules(firewall, Origin::Hand);
+        match (is_closed, lost.is_empty()) {
+            (true, true) => Some(Closure::NoRule),
+            (true, false) => Some(Closure::RulesLost),
+            (false, false) => Some(Closure::SomeRulesLost(lost)),
+            (false, true) => None,
+        }
+    }
+
+    /// The folder's clients that have no rule in `firewall` because of `origin`.
+    fn missing_rules(&self, firewall: &Firewall, origin: Origin) -> Vec<Network> {
+        let wanted = self.policy.iter().flat_map(|policy| &policy.clients).copied();
+        let missing = wanted.filter(|client| firewall.lacks_client(*client));
+        missing.filter(|client| self.records.origin_of_missing_rule(*client) == origin).collect()
     }
 
     /// Reports the machines that are refused for a certificate, and have no connection to any member.
-    pub fn refusals(&self) -> Option<Diagnosis> {
+    pub(super) fn refusals(&self) -> Option<Diagnosis> {
         // quorate's own requests come from this computer and from the nodes.
         let is_excused = |source: IpAddr| {
             source.is_loopback()

@@ -7,7 +7,6 @@ elif systemctl is-active -q firewalld 2>/dev/null &&
 fi
 
 if [ "$(id -u)" = 0 ]; then
-  echo root
   for address; do
     [ -z "$(ip -o address show to "$address" 2>/dev/null)" ] || (read_firewall "$address")
   done

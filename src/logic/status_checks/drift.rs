@@ -1,72 +1,121 @@
-//! How the cluster differs from this folder, and whether that needs attention. It does not if the
+//! How the nodes differ from this folder, and whether that needs attention. It does not if the
 //! folder is only out of date.
 
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
 
-use super::{Observed, installed, members};
+use super::{
+    Observed, installed, members,
+    records::{Origin, Records},
+};
 use crate::{
-    event::words::list,
+    cluster::{MemberName, etcd::variable},
+    event::words::{count, list},
     logic::{
         findings::{Diagnosis, Key, found, values},
-        reconcile::folder_age::FolderAge,
+        reconcile::{folder_age::FolderAge, merge_difference},
         record::change::{Difference, Subject},
+        survey::Answer,
     },
 };
 
+/// The note about an older folder names this many changes, and counts the others.
+const NAMED_CHANGES: usize = 2;
+
 pub(super) struct Drift<'a> {
     observed: &'a Observed<'a>,
-    differences: Vec<Difference>,
+    records: &'a Records<'a>,
+    /// One entry for each difference on each node.
+    all: Vec<(MemberName, Difference, Origin)>,
     /// The members that a newer folder has added and removed, as clauses.
     member_changes: Vec<String>,
     pub age: FolderAge,
 }
 
 impl<'a> Drift<'a> {
-    pub(super) fn new(observed: &'a Observed<'a>) -> Self {
-        let Observed { spec, polled, node_files, status, reports, records, served, .. } = observed;
+    pub(super) fn new(observed: &'a Observed<'a>, records: &'a Records<'a>) -> Self {
+        let Observed { spec, polled, folder, served, .. } = observed;
         let differences = if observed.can_compare_with_folder() {
-            installed::differences(node_files, &polled.data_dir, status, reports)
+            installed::differences(observed)
         } else {
             Vec::new()
         };
-        let member_changes = members::changes(&spec.cluster, polled);
-        let mut drift = Self { observed, differences, member_changes, age: FolderAge::Current };
+        let of_members = members::differences(&spec.cluster.members, &polled.members);
+        let is_older = records.is_folder_older(&[differences.as_slice(), &of_members].concat());
 
-        let has_other_members = !drift.member_changes.is_empty();
-        let has_changed = has_other_members
-            || drift.differences.iter().any(|found| drift.fits_another_folder(found))
-            || !served.newer_than_folder().is_empty();
-        drift.age = match records.is_folder_older(&drift.differences) {
+        let mut all = Vec::new();
+        for difference in differences {
+            let is_everywhere = difference.subject == Subject::ClientAddress
+                || difference.only_on.len() >= observed.reports_of_running_members().count();
+            for node in
+                difference.only_on.iter().filter(|node| !is_refused(observed, node, &difference))
+            {
+                let origin = match difference.subject {
+                    // A run restarts what it changes.
+                    Subject::Process if folder.is_applied() || is_older == Some(true) => {
+                        Origin::Hand
+                    }
+                    _ => records.origin(node, &difference, is_older, is_everywhere),
+                };
+                all.push((node.clone(), difference.clone(), origin));
+            }
+        }
+
+        let has_newer_certificates = folder.is_applied() && !served.newer_than_folder().is_empty();
+        let seems_older = !of_members.is_empty()
+            || all.iter().any(|(.., origin)| *origin == Origin::NewerFolder)
+            || (is_older.is_none() && has_newer_certificates);
+        let age = match is_older {
             Some(true) => FolderAge::Older,
-            _ if has_other_members => FolderAge::ProbablyOlder,
-            None if has_changed && records.folder.is_applied() => FolderAge::ProbablyOlder,
+            _ if seems_older => FolderAge::ProbablyOlder,
             _ => FolderAge::Current,
         };
-        drift
+        Self {
+            observed,
+            records,
+            all,
+            member_changes: members::changes(&spec.cluster, polled),
+            age,
+        }
     }
 
     /// The differences that no newer folder explains.
     pub(super) fn warning(&self) -> Option<Diagnosis> {
-        let unexplained: Vec<_> =
-            self.differences.iter().filter(|found| !self.is_explained(found)).collect();
-        let nodes: BTreeSet<_> = unexplained.iter().flat_map(|found| &found.only_on).collect();
-        let nodes = Vec::from_iter(nodes);
+        let unexplained = || self.all.iter().filter(|(.., origin)| *origin != Origin::NewerFolder);
+        let has_other_setting = |node| {
+            unexplained().any(|(on, found, _)| {
+                on == node && matches!(found.subject, Subject::Setting { .. })
+            })
+        };
 
-        let folder = &self.observed.records.folder;
-        let has_own_change = folder.last_file().is_some() && !folder.is_applied();
-        let key =
-            if has_own_change { Key::CHANGE_NOT_APPLIED } else { Key::CHANGE_NOT_APPLIED_NODE };
-        let what = unexplained.iter().map(|found| self.describe(found)).join("; ");
+        // An older folder's value is no guide for the user, if the last run's is known.
+        let (mut from_file, mut from_run) = (Vec::new(), Vec::new());
+        for (node, difference, _) in unexplained() {
+            let difference = Difference { only_on: vec![node.clone()], ..difference.clone() };
+            match self.records.recorded(node, &difference.subject) {
+                _ if difference.subject == Subject::Process && has_other_setting(node) => {}
+                recorded if self.age == FolderAge::Older && recorded != Answer::Unknown => {
+                    let new = recorded.found().cloned();
+                    merge_difference(&mut from_run, Difference { new, ..difference });
+                }
+                _ => merge_difference(&mut from_file, difference),
+            }
+        }
+        let from_file = from_file.iter().map(|found| self.describe(found, "in the file"));
+        let from_run = from_run.iter().map(|found| self.describe(found, "after the last run"));
+        let what = from_file.chain(from_run).join("; ");
+
+        let nodes = Vec::from_iter(unexplained().map(|(node, ..)| node).collect::<BTreeSet<_>>());
+        let is_own = unexplained().all(|(.., origin)| *origin == Origin::ThisFolder);
+        let key = if is_own { Key::CHANGE_NOT_APPLIED } else { Key::CHANGE_NOT_APPLIED_NODE };
         (!nodes.is_empty()).then(|| found(key, None, values!(nodes = list(&nodes), what = what)))
     }
 
-    /// What a newer folder has changed. `renewed` are the members whose newer certificates have no
-    /// other finding.
+    /// What a newer folder has changed. `renewed` are the members with a newer certificate.
     pub(super) fn note(
         &self,
-        renewed: &[&crate::cluster::MemberName],
+        renewed: &[&MemberName],
         has_other_clients: bool,
     ) -> Option<Diagnosis> {
         let key = match self.age {
@@ -86,57 +135,65 @@ impl<'a> Drift<'a> {
         if self.observed.has_new_id() && self.age == FolderAge::Older {
             changes.push("the cluster has a new ID, as after a restore".to_owned());
         }
-        let explained = self.differences.iter().filter(|found| self.is_explained(found));
-        changes.extend(explained.map(|found| self.describe(found)));
+        let newer = self.all.iter().filter(|(.., origin)| *origin == Origin::NewerFolder);
+        changes.extend(
+            newer.map(|(_, found, _)| format!("{} has changed", name(&found.subject))).unique(),
+        );
         if !renewed.is_empty() {
             changes.push("the members have newer certificates".to_owned());
         }
         if has_other_clients {
             changes.push("the firewalls admit other clients".to_owned());
         }
+
+        let unnamed = changes.len().saturating_sub(NAMED_CHANGES);
+        changes.truncate(NAMED_CHANGES);
+        if unnamed > 0 {
+            changes.push(format!("and {}", count(unnamed, "more change")));
+        }
         (!changes.is_empty()).then(|| found(key, None, values!(what = changes.join("; "))))
     }
 
-    fn is_explained(&self, difference: &Difference) -> bool {
-        self.age != FolderAge::Current && self.fits_another_folder(difference)
-    }
+    /// A clause with both values. `source` says where the wanted one is from.
+    fn describe(&self, difference: &Difference, source: &str) -> String {
+        let Difference { subject, old, new, only_on, .. } = difference;
+        let compared = self.observed.reports_of_running_members().count();
+        let is_everywhere = only_on.len() > 1 && only_on.len() >= compared;
+        let nodes = if is_everywhere { "the nodes".to_owned() } else { list(only_on) };
 
-    /// Whether a finished run from another folder could have caused this. It leaves all nodes alike.
-    fn fits_another_folder(&self, difference: &Difference) -> bool {
-        match difference.subject {
-            Subject::Process => false,
-            Subject::ClientAddress => true,
-            _ => difference.only_on.len() >= self.compared_nodes(),
+        let name = name(subject);
+        let [on_nodes, wanted] = [old, new].map(|value| value.as_deref().unwrap_or("not set"));
+        match subject {
+            Subject::Process => {
+                format!("the etcd on {nodes} has not restarted since its settings changed")
+            }
+            Subject::RootUserCertificate | Subject::OperatorCertificate => {
+                format!("this folder's {} is not on {nodes}", name.trim_start_matches("the "))
+            }
+            _ => format!("{name} is {on_nodes} on {nodes}, and {wanted} {source}"),
         }
     }
+}
 
-    fn compared_nodes(&self) -> usize {
-        let Observed { status, reports, .. } = self.observed;
-        status.answers().filter(|seen| reports.contains_key(&seen.node)).count()
+/// Whether etcd would not start with the node's side of the difference, which is a worse matter.
+fn is_refused(observed: &Observed<'_>, node: &MemberName, difference: &Difference) -> bool {
+    let Some(report) = observed.reports.get(node) else { return false };
+    match &difference.subject {
+        Subject::Setting { flag } => report.next_start.refused.contains(&variable(flag)),
+        Subject::Process => !report.next_start.refused.is_empty(),
+        _ => false,
     }
+}
 
-    /// A clause with both values.
-    fn describe(&self, difference: &Difference) -> String {
-        let Difference { subject, old, new, only_on, .. } = difference;
-        let is_everywhere = only_on.len() > 1 && only_on.len() >= self.compared_nodes();
-        let nodes = if is_everywhere { "the nodes".to_owned() } else { list(only_on) };
-        let name = match subject {
-            Subject::Setting { flag } => flag,
-            Subject::EtcdVersion => "etcd's version",
-            Subject::DataDir => "the data directory",
-            Subject::BackupTimer | Subject::BackupSetting { .. } => "the backup schedule",
-            Subject::ClientAddress => "the client address",
-            Subject::RootUserCertificate => {
-                return format!("this folder's certificate for the root user is not on {nodes}");
-            }
-            Subject::OperatorCertificate => {
-                return format!("this folder's certificate for the operator is not on {nodes}");
-            }
-            _ => {
-                return format!("the etcd on {nodes} has not restarted since its settings changed");
-            }
-        };
-        let [on_nodes, in_file] = [old, new].map(|value| value.as_deref().unwrap_or("not set"));
-        format!("{name} is {on_nodes} on {nodes}, and {in_file} in the file")
+fn name(subject: &Subject) -> &str {
+    match subject {
+        Subject::Setting { flag } => flag,
+        Subject::EtcdVersion => "etcd's version",
+        Subject::DataDir => "the data directory",
+        Subject::BackupTimer | Subject::BackupSetting { .. } => "the backup schedule",
+        Subject::ClientAddress => "the client address",
+        Subject::RootUserCertificate => "the certificate for the root user",
+        Subject::OperatorCertificate => "the certificate for the operator",
+        _ => "the configuration",
     }
 }

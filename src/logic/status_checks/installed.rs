@@ -3,67 +3,68 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
+    sync::Arc,
 };
 
-use super::node_report::NodeReport;
+use super::{Observed, node_report::NodeReport};
 use crate::{
-    cluster::{Address, Digest, Etcd, MemberName, file::flag_name, kubeadm, url::host_of},
+    cluster::{Address, Cluster, Digest, Etcd, Member, file::flag_name, kubeadm, url::host_of},
     event::observation::MemberSeen,
     logic::{
         reconcile::merge_difference,
         record::change::{Difference, Subject},
         script::{
-            Script, ScriptBuilder,
-            layout::{CERT, CLIENT_CERT, ENV_FILE, ROOT_USER_CERT},
+            ScriptBuilder,
+            layout::{CERT, CLIENT_CERT, ROOT_USER_CERT},
         },
         status::Status,
-        steps::{NodeFiles, backup::schedule::TIMER},
-        survey::settings::{KEY_LIST_PREFIX, READ_SETTINGS, parse_key_list},
+        steps::{NodeFiles, NodeInputs, applied::NodeValues, configure::env_file},
+        survey::{
+            Answer,
+            settings::{KEPT_LIST_PREFIX, KEY_LIST_PREFIX, parse_key_list},
+        },
     },
 };
+
+const DATA_DIR: &str = "ETCD_DATA_DIR";
 
 /// A node's public files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct InstalledFiles {
+    pub values: NodeValues,
     /// The variables that came from the cluster file. `None` if the settings cannot be read.
     listed: Option<BTreeSet<String>>,
-    settings: BTreeMap<String, String>,
+    /// The variables whose values a takeover has left to the user.
+    kept: BTreeSet<String>,
     /// The process is known to run with other settings than the file has.
     needs_restart: bool,
-    pub schedule: Option<String>,
     /// The member's certificate as PEM; empty if it cannot be read.
     pub certificate: String,
-    /// The SHA-256 of each certificate, by its path.
-    digests: BTreeMap<String, String>,
 }
 
 impl InstalledFiles {
     pub(super) fn script() -> ScriptBuilder {
-        Script::builder()
-            .var("env_file", ENV_FILE)
+        NodeValues::function()
             .var("key_list", KEY_LIST_PREFIX)
-            .var("timer", TIMER)
+            .var("kept_list", KEPT_LIST_PREFIX)
             .var("certificate", CERT)
-            .args([ROOT_USER_CERT, CLIENT_CERT])
-            .include(READ_SETTINGS)
             .include(include_str!("installed.sh"))
     }
 
     pub(super) fn parse(output: &str) -> Self {
         let values =
             |key: &'static str| output.lines().filter_map(move |line| line.strip_prefix(key));
-        let pairs = |key, separator: char| -> BTreeMap<String, String> {
-            let pairs = values(key).filter_map(|line| line.split_once(separator));
-            pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
-        };
         Self {
+            values: NodeValues::parse(&output.lines().collect::<Vec<_>>()),
             listed: values("listed").next().map(parse_key_list),
-            settings: pairs("setting ", '='),
+            kept: values("kept").flat_map(parse_key_list).collect(),
             needs_restart: values("needs-restart").next().is_some(),
-            schedule: values("schedule ").next().map(str::to_owned),
             certificate: values("pem ").flat_map(|line| [line, "\n"]).collect(),
-            digests: pairs("file ", ' '),
         }
+    }
+
+    pub(super) fn has_readable_settings(&self) -> bool {
+        self.listed.is_some()
     }
 
     fn differences(&self, wanted: &NodeFiles, data_dir: &Path) -> Vec<Difference> {
@@ -74,23 +75,23 @@ impl InstalledFiles {
         if renamed.is_some_and(|renamed| self.other_settings(&renamed).is_empty()) {
             all.clear();
         }
-        if self.needs_restart && all.is_empty() {
+        if self.needs_restart {
             all.push(Difference::new(Subject::Process, None, None));
         }
 
-        if let Some(dir) = self.settings.get("ETCD_DATA_DIR")
+        if let Some(dir) = self.values.settings.get(DATA_DIR)
             && Path::new(dir) != data_dir
         {
             all.push(difference(Subject::DataDir, Some(dir), Some(data_dir.display())));
         }
         // A missing timer has its own finding.
         let schedule = etcd.backup.as_ref().map(|policy| &policy.schedule);
-        if self.schedule.is_some() && self.schedule.as_ref() != schedule {
+        if self.values.schedule.is_some() && self.values.schedule.as_ref() != schedule {
             let subject = match schedule {
                 Some(_) => Subject::BackupSetting { key: "schedule".to_owned() },
                 None => Subject::BackupTimer,
             };
-            all.push(difference(subject, self.schedule.as_ref(), schedule));
+            all.push(difference(subject, self.values.schedule.as_ref(), schedule));
         }
 
         let certificates = [
@@ -107,7 +108,7 @@ impl InstalledFiles {
         ];
         for (subject, path, pem) in certificates {
             let in_folder = pem.map(|pem| Digest::of(pem.as_bytes()));
-            if let (Some(on_node), Some(in_folder)) = (self.digests.get(path), in_folder)
+            if let (Some(on_node), Some(in_folder)) = (self.values.digests.get(path), in_folder)
                 && on_node != in_folder.as_str()
             {
                 all.push(difference(subject, Some(on_node), Some(in_folder)));
@@ -122,7 +123,7 @@ impl InstalledFiles {
         let keys: BTreeSet<_> = wanted.keys().chain(listed).collect();
         let pairs = keys.into_iter().map(|key| {
             let subject = Subject::Setting { flag: flag_name(key) };
-            difference(subject, self.settings.get(key), wanted.get(key))
+            difference(subject, self.values.settings.get(key), wanted.get(key))
         });
         pairs.filter(|pair| pair.old != pair.new).collect()
     }
@@ -130,12 +131,8 @@ impl InstalledFiles {
 
 /// Compares the members that have answered with the files that they should have. Each difference
 /// lists its nodes, even if all have it.
-pub(super) fn differences(
-    wanted: &BTreeMap<MemberName, NodeFiles>,
-    data_dir: &Path,
-    status: &Status,
-    reports: &BTreeMap<MemberName, NodeReport>,
-) -> Vec<Difference> {
+pub(super) fn differences(observed: &Observed<'_>) -> Vec<Difference> {
+    let Observed { polled, node_files: wanted, status, reports, .. } = *observed;
     let mut all = Vec::new();
     for seen in status.answers() {
         let own = wanted.get(&seen.node);
@@ -145,13 +142,42 @@ pub(super) fn differences(
         let mut on_node = Vec::from_iter(other_version(files, seen, status));
         on_node.extend(own.and_then(|own| other_client_address(own, seen)));
         if let Some(report) = reports.get(&seen.node) {
-            on_node.extend(report.files.differences(files, data_dir));
+            on_node.extend(report.files.differences(files, &polled.data_dir));
+            if let Some((member, own)) = polled.member(&seen.node).zip(own) {
+                on_node.extend(edited_generated_settings(polled, member, own, report));
+            }
         }
         for found in on_node {
             merge_difference(&mut all, Difference { only_on: vec![seen.node.clone()], ..found });
         }
     }
     all
+}
+
+/// The settings that quorate generates, if they equal neither the folder nor the node's record. Any
+/// other difference in them follows from one that has a subject of its own, such as an address.
+fn edited_generated_settings(
+    cluster: &Cluster,
+    member: &Member,
+    files: &NodeFiles,
+    report: &NodeReport,
+) -> Vec<Difference> {
+    let installed = &report.files;
+    let record = report.history.record.as_ref().filter(|_| installed.has_readable_settings());
+    let Some(record) = record else { return Vec::new() };
+
+    let on_node = &installed.values.settings;
+    let inputs =
+        NodeInputs { etcd: Arc::clone(&files.etcd), ..NodeInputs::default() }.for_files(files);
+    let unplanned = env_file::unplanned_settings(cluster, member, &inputs, on_node).into_iter();
+    let edited = unplanned.filter_map(|(key, planned)| {
+        let value = on_node.get(key.as_ref());
+        let is_edited = record.setting(&key) != Answer::or_absent(value.cloned());
+        let subject = Subject::Setting { flag: flag_name(&key) };
+        (is_edited && key != DATA_DIR && !installed.kept.contains(key.as_ref()))
+            .then(|| difference(subject, value, Some(planned)))
+    });
+    edited.collect()
 }
 
 /// Mixed versions have their own finding.

@@ -6,7 +6,7 @@ use itertools::Itertools;
 
 use super::{Observed, records::Records};
 use crate::{
-    cluster::{Address, Cluster, Member},
+    cluster::{Address, Cluster, Member, MemberName, fault_tolerance},
     event::{observation::KnownMember, words::list},
     logic::{
         findings::{Diagnosis, Key, found, values, warning},
@@ -36,12 +36,21 @@ pub fn changed_list(
     (!differences(in_file, &listed).is_empty()).then_some(listed)
 }
 
-/// The members that the cluster should have: those `in_file`, with the changes of newer folders.
-pub fn expected(in_file: &[Member], listed: &[Member], records: &Records) -> Vec<Member> {
-    // This folder's own runs would have put the new list into its lock.
-    let has_had_run = records.folder.last_file().is_some();
-    let is_older = records.is_folder_older(&differences(in_file, listed)).unwrap_or(has_had_run);
-    if is_older { listed.to_vec() } else { in_file.to_vec() }
+/// The members that the cluster should have: those `in_file`, with the changes of newer folders. A
+/// member that has joined or left in any other way is then a finding.
+pub fn expected(in_file: &[Member], listed: &[Member], records: &Records<'_>) -> Vec<Member> {
+    let is_older = records.is_folder_older(&differences(in_file, listed));
+    // Without a record, assume a newer folder, because this one's own runs would have put the new list
+    // into its lock. But never assume that someone has chosen to give up all fault tolerance.
+    let is_at_risk = listed.len() < in_file.len() && fault_tolerance(listed.len()) == 0;
+    let guess = (records.has_had_run() || is_older == Some(true)) && !is_at_risk;
+    let is_by_run = |difference| records.has_changed_member(&difference, is_older).unwrap_or(guess);
+
+    let staying =
+        in_file.iter().filter(|one| listed.contains(one) || !is_by_run(only_in_file(one)));
+    let joined =
+        listed.iter().filter(|one| !in_file.contains(one) && is_by_run(only_in_cluster(one)));
+    staying.chain(joined).cloned().collect()
 }
 
 /// Orders the answers as a poll of the `expected` members would: theirs first, and then those of any
@@ -55,8 +64,15 @@ pub fn arrange(status: &mut Status, asked: &[Member], expected: &[Member]) {
     status.members = of_expected.chain(others).map(|(_, answer)| answer.clone()).collect();
 }
 
+/// The members that are both `in_file` and in etcd's member list. `status` starts with the former.
+pub fn in_both<'a>(in_file: &'a [Member], status: &Status) -> Vec<&'a MemberName> {
+    let listed =
+        in_file.iter().zip(&status.members).filter(|(_, answer)| is_listed(answer, status));
+    listed.map(|(member, _)| &member.name).collect()
+}
+
 /// Whether etcd's member list has an entry for this machine.
-pub fn is_listed(member: &MemberStatus, status: &Status) -> bool {
+fn is_listed(member: &MemberStatus, status: &Status) -> bool {
     status.member_list().iter().any(|entry| {
         let has_address = |url: &String| match Address::in_url(url) {
             Some(address) => address == member.address,

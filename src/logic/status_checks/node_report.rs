@@ -1,6 +1,7 @@
-//! What a node shows without root: its disk, its scheduled backups, its files and its client port.
+//! What a node shows without root: its disk, its scheduled backups, its files, its history and
+//! its client port. Root sees more of the same.
 
-use super::{client_port::ClientPort, installed::InstalledFiles};
+use super::{client_port::ClientPort, installed::InstalledFiles, next_start::NextStart};
 use crate::{
     cluster::{Cluster, MemberName},
     logic::{
@@ -10,7 +11,8 @@ use crate::{
             layout::{BACKUP_SUMMARY, MIN_FREE_KIB},
         },
         steps::{
-            backup::status::BackupEntry, preflight::disk_finding, verify::measurement::nearly_full,
+            applied::NodeHistory, backup::status::BackupEntry, preflight::disk_finding,
+            verify::measurement::nearly_full,
         },
         survey::records::TimerState,
     },
@@ -24,6 +26,8 @@ pub struct NodeReport {
     /// The timer's last backup, which it has verified when it saved it.
     pub backup: Option<BackupEntry>,
     pub files: InstalledFiles,
+    pub next_start: NextStart,
+    pub history: NodeHistory,
     pub client_port: ClientPort,
 }
 
@@ -40,6 +44,8 @@ impl NodeReport {
             .var("backup_summary", BACKUP_SUMMARY)
             .include(include_str!("node_report.sh"))
             .include(InstalledFiles::script())
+            .include(NextStart::script())
+            .include(NodeHistory::script())
             .include_if(has_applications, ClientPort::script(cluster))
             .build()
     }
@@ -51,6 +57,8 @@ impl NodeReport {
             timer: value("timer ").and_then(TimerState::parse),
             backup: value("backup ").and_then(|line| BackupEntry::parse(node, line)),
             files: InstalledFiles::parse(output),
+            next_start: NextStart::parse(output),
+            history: NodeHistory::parse(output),
             client_port: ClientPort::parse(output),
         }
     }

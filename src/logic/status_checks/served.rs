@@ -54,6 +54,14 @@ impl ServedCertificates {
         newer.map(|served| &served.member).collect()
     }
 
+    /// Whether a member has a newer certificate than the folder, and either of the two expires soon.
+    pub(super) fn is_older_copy_due(&self, now_unix: i64, warning_days: i32) -> bool {
+        let newer = self.0.iter().filter(|served| served.folder == FolderCopy::Older);
+        let mut ends =
+            newer.flat_map(|served| served.local_end_unix.into_iter().chain([served.end_unix]));
+        ends.any(|end_unix| Expiry { end_unix, now_unix }.is_within(warning_days))
+    }
+
     /// For a folder that is known to be older and unedited, whatever the certificates' dates suggest.
     pub(super) fn rule_out_local_renewal(&mut self) {
         for served in self.0.iter_mut().filter(|served| served.folder == FolderCopy::Renewed) {

@@ -6,7 +6,7 @@ use crate::{
     cluster::{Address, Cluster, ClusterId, Etcd, EtcdVersion, Identity, MemberId, kubeadm},
     logic::{
         steps::{
-            Assignment, ExistingCluster, Request,
+            Assignment, ExistingCluster, NodeFiles, Request,
             configure::env_file,
             firewall::FirewallPlan,
             install::{peer_copy::PeerCopy, tarball::RelayedArchive},
@@ -43,6 +43,23 @@ pub struct NodeInputs {
 }
 
 impl NodeInputs {
+    /// Takes the member's own keys of the cluster file from its `files`.
+    #[must_use]
+    pub fn for_files(self, files: &NodeFiles) -> Self {
+        // Without `..`, a new field does not compile until it is passed on to the settings, or left out here.
+        let NodeFiles {
+            client_address,
+            ca: _,
+            cert: _,
+            key: _,
+            etcd: _,
+            archives: _,
+            client: _,
+            root_user: _,
+        } = files;
+        Self { client_address: *client_address, ..self }
+    }
+
     /// Renames the settings that quorate chose to their spelling in `version`. A member that
     /// already runs that version with the old names gets a warning instead of a restart.
     pub(crate) fn follow_renames(&mut self, facts: &Facts, version: Option<EtcdVersion>) {
@@ -116,10 +133,10 @@ impl SurveyedNode {
         Self { facts, inputs }
     }
 
+    /// See [`NodeInputs::for_files`].
     #[must_use]
-    pub fn with_client_address(mut self, address: Option<Address>) -> Self {
-        self.inputs.client_address = address;
-        self
+    pub fn for_files(self, files: &NodeFiles) -> Self {
+        Self { inputs: self.inputs.for_files(files), ..self }
     }
 }
 

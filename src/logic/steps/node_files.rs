@@ -3,8 +3,8 @@
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
 use crate::{
-    cluster::{Address, Digest, Etcd},
-    logic::script::LocalFile,
+    cluster::{Address, Digest, Etcd, MemberName},
+    logic::{script::LocalFile, spec::Spec},
 };
 
 /// The files to copy to a node. Certificates are public and embedded in the scripts. Keys are
@@ -48,6 +48,26 @@ pub struct ClientFiles {
 }
 
 impl NodeFiles {
+    /// A member's keys of the cluster file, with placeholders for its certificates.
+    pub fn for_member(spec: &Spec, name: &MemberName) -> Self {
+        // Without `..`, a new key does not compile until it is passed on to the nodes, or left out here.
+        let Spec {
+            cluster,
+            etcd,
+            client_addresses,
+            // These reach the nodes as firewall rules, and inside the certificates.
+            firewall: _,
+            extra_names: _,
+            // These stay on this computer.
+            used_for: _,
+            is_lab: _,
+            jump: _,
+            disposable: _,
+        } = spec;
+        let files = Self::placeholder(cluster.tls.key_of(name), Arc::clone(etcd));
+        Self { client_address: client_addresses.get(name).copied(), ..files }
+    }
+
     /// Returns placeholders, for a `plan` that has no certificates to read yet.
     pub fn placeholder(path: PathBuf, etcd: Arc<Etcd>) -> Self {
         let name = "kubernetes-key.pem".to_owned();

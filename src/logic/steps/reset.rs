@@ -16,8 +16,8 @@ use crate::{
         script::{
             Script, Task,
             layout::{
-                CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY,
-                STATE_DIR,
+                APPLIED_RECORD, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT,
+                ROOT_USER_KEY, STATE_DIR,
             },
             move_aside, task_name,
         },
@@ -134,7 +134,10 @@ fn remove_packages() -> Task {
 
 fn remove_state_dir() -> Task {
     let probe = format!("[ ! -e {STATE_DIR} ] || {{ echo '{STATE_DIR} is there'; exit 1; }}\n");
-    let change = file_functions().include(REMOVE_DIR).line(r#"finish && remove_dir "$state""#);
+    let change = file_functions()
+        .var("public", APPLIED_RECORD)
+        .include(REMOVE_DIR)
+        .line(r#"finish && rm -f "$public" && remove_dir "$state""#);
     Task::new(
         Step::Reset,
         task_name::STATE,

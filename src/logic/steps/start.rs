@@ -46,17 +46,22 @@ pub fn await_environment() -> Script {
 }
 
 /// Returns the tasks that reload systemd, start and enable etcd, wait for a quorum, and mark the
-/// member as joined.
+/// member as joined. In a new cluster, the last task records what was applied.
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let is_joined = env_file::has_joined(node.member, node.facts) && node.facts.data.is_some();
-    vec![
+    let mut tasks = vec![
         reload_units(node.facts),
         start_etcd(node),
         // Enabling the unit is slow, so it overlaps with the leader election.
         enable_etcd(node.facts),
         await_quorum(node),
         mark_joined(Step::Start, node.member).passed_in_survey(is_joined),
-    ]
+    ];
+    // In an existing cluster, only a change writes the record, so a node without one does not differ.
+    if node.inputs.existing.is_none() {
+        tasks.push(super::applied::task(Step::Start, node.cluster, None));
+    }
+    tasks
 }
 
 fn unit_has(facts: &Facts, property: &str, expected: &str) -> bool {

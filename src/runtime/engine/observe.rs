@@ -190,7 +190,7 @@ fn connect_and_survey(
     match survey_after(None, connection.host.as_mut(), cluster, member, &files.etcd)
         .map(|(_, surveyed)| surveyed)
     {
-        Ok(Ok(surveyed)) => Ok((connection, surveyed.with_client_address(files.client_address))),
+        Ok(Ok(surveyed)) => Ok((connection, surveyed.for_files(files))),
         Ok(Err(error)) => Err(survey_failed(&format!("the survey {error}"))),
         Err(error) => Err(survey_failed(&error.to_string())),
     }

@@ -149,12 +149,8 @@ impl Vault {
     }
 
     fn add_placeholder_files(&mut self, spec: &Spec) {
-        let Spec { cluster, etcd, .. } = spec;
-        for Member { name, .. } in &cluster.members {
-            let files = NodeFiles::placeholder(cluster.tls.key_of(name), Arc::clone(etcd));
-            let client_address = spec.client_addresses.get(name).copied();
-            let files = NodeFiles { client_address, ..files };
-            self.node_files.insert(name.clone(), files);
+        for Member { name, .. } in &spec.cluster.members {
+            self.node_files.insert(name.clone(), NodeFiles::for_member(spec, name));
         }
     }
 
@@ -172,11 +168,9 @@ impl Vault {
                 ca: ca.clone(),
                 cert,
                 key,
-                etcd: Arc::clone(etcd),
-                client_address: spec.client_addresses.get(&member.name).copied(),
-                archives: None,
                 client: client.clone(),
                 root_user: root_user.clone(),
+                ..NodeFiles::for_member(spec, &member.name)
             };
             self.node_files.insert(member.name.clone(), node_files);
         }

@@ -134,7 +134,7 @@ impl RunServices {
         let report = status::query(&loaded, self.watcher.non_interactive(), Depth::Screen).ok()?;
         tracing::debug!(findings = report.warnings.len(), "checked the status");
         Some(StatusFindings {
-            findings: report.warnings,
+            findings: report.warnings.to_vec(),
             certificate_end_unix: report.certificate_end_unix,
         })
     }

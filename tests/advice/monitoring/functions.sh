@@ -18,7 +18,7 @@ start_application() {
   echo "$1" >application
   quorate connect etcdctl icc-etcd/ --into app --install-dir /root/app || [ $? = 4 ]
   unpack_etcdctl
-  tar -c app programs | on "$1" 'tar -x && systemd-run -u application sh -c ". /root/app/etcdctl.env; exec /root/programs/etcdctl watch key"'
+  tar -c app programs | on "$1" 'tar -x && systemd-run --collect -u application sh -c ". /root/app/etcdctl.env; exec /root/programs/etcdctl watch key"'
   application_writes
 }
 
@@ -87,3 +87,41 @@ stays_green() {
   [ "$(severity "$PROGRAM" status)" = 1 ]
   on "$number" systemctl start etcd
 }
+
+# The scripts `both_directions*` take one cluster through the table in src/logic/status_checks/tests.rs.
+# The operator has the build $WRITER, and copy/ stays as it was after the setup.
+operator() { PROGRAM=$WRITER quorate "$@" icc-etcd/ >operator.txt 2>&1 || { cat operator.txt && return 1; }; }
+
+set_up_for_table() {
+  use_release 3.5.37
+  set_line firewall "clients = [\"$N5\"]"
+  set_line backup 'schedule = "yearly"'
+  set_line etcd.settings 'auto-compaction-retention = "3h"'
+  set_line etcd.settings 'max-wals = "7"'
+  operator up
+  start_application 5
+  update_copy
+  set_line etcd.settings 'max-snapshots = "6"'
+  operator up
+}
+
+# exit_codes CODES: those of `status` in a current folder with and without sudo, and then in the older one.
+exit_codes() {
+  rm -rf current && cp -a icc-etcd current
+  codes=
+  for folder in current copy; do
+    for user in admin watcher; do
+      FOLDER=$folder set_line ssh "user = \"$user\""
+      QUORATE_STATE=$HOME/monitor quorate status "$folder/" && codes=${codes}0 || codes=$codes$?
+    done
+  done
+  [ "$codes" = "$1" ] || { echo "the exit codes are $codes, not $1" && return 1; }
+}
+
+is_green() { application_writes && exit_codes 0000 && raises_no_alert; }
+
+on_members() { for number in 1 2 3; do on $number "$@"; done; }
+
+edit_settings() { on_members "sed -i '$1' /etc/default/etcd"; }
+
+member_id() { on 2 'bash -lc "etcdctl member list"' | grep "icc-etcd-$1" | cut -d , -f 1; }

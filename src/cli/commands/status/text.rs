@@ -10,7 +10,7 @@ use crate::{
     event::observation::MemberSeen,
     logic::{
         connect::Expiry,
-        findings::FindingId,
+        findings::{FindingId, Key},
         status::{MemberStatus, Status},
     },
     ui::{plain::lines::Paint, screen::widgets::text::bytes_of},
@@ -36,17 +36,24 @@ pub(super) fn reasons(report: &StatusReport, paint: Paint) -> String {
 /// The lines below the verdict.
 pub(super) fn details(report: &StatusReport, paint: Paint) -> String {
     let mut parts = vec![table(&report.status)];
+    let advises_newer_folder =
+        report.problems().any(|problem| problem.has_remedy_of(Key::OLDER_FOLDER));
     for finding in report.findings() {
-        let mark = if finding.id() == FindingId::OlderFolder {
-            "Note:".to_owned()
-        } else {
-            paint.warning("!")
+        let line = match finding.id() == FindingId::OlderFolder {
+            true if advises_newer_folder => format!("Note: {}", finding.finding().says),
+            true => format!("Note: {}", finding.with_remedy()),
+            false => format!("{} {}", paint.warning("!"), finding.with_remedy()),
         };
-        parts.push(format!("\n{mark} {}\n", finding.with_remedy()));
+        parts.push(format!("\n{line}\n"));
     }
     parts.push(fact_lines(report));
     parts.extend(report.notes.iter().map(|note| format!("\n{note}\n")));
     parts.concat()
+}
+
+/// What `--verbose` adds.
+pub(super) fn unchecked(report: &StatusReport) -> String {
+    report.unchecked.iter().map(|sentence| format!("\n{sentence}\n")).collect()
 }
 
 /// Formats one row per member: aligned columns, or the error if the member did not respond.

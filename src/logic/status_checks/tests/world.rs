@@ -2,9 +2,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fmt::Write,
     path::Path,
-    sync::Arc,
 };
 
 use itertools::Itertools;
@@ -14,17 +12,17 @@ use crate::{
     event::observation::{KnownMember, MemberSeen},
     logic::{
         connect::{client_status::ClientStatus, members_ca::MembersCa},
-        findings::Diagnosis,
+        findings::{Findings, Occasion, decide},
         reconcile::folder_age::{FolderVersion, LastRun},
         spec::{Application, Spec},
-        status::{MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
+        status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
         status_checks::{
             Observed, members,
             node_report::NodeReport,
             records::Records,
             served::{FolderCopy, ServedCertificate, ServedCertificates},
         },
-        steps::NodeFiles,
+        steps::{NodeFiles, configure::env_file},
         survey::records::FileVersion,
     },
 };
@@ -44,6 +42,34 @@ pub(super) enum Folder {
 pub(super) enum Login {
     Sudo,
     Plain,
+}
+
+/// The version of quorate on the operator's computer.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Writer {
+    ThisVersion,
+    Version0_8,
+}
+
+/// The result of `status`.
+pub(super) struct Outcome {
+    health: Health,
+    pub findings: Findings,
+    pub unchecked: Vec<String>,
+}
+
+impl Outcome {
+    pub(super) fn needs_attention(&self) -> bool {
+        self.health != Health::Healthy || self.findings.need_attention()
+    }
+}
+
+/// What a run has left on a node.
+#[derive(Clone, Default)]
+pub(super) struct Record {
+    /// The lines that every user gets, and those that only root does.
+    public: String,
+    private: String,
 }
 
 #[derive(Clone)]
@@ -121,6 +147,8 @@ pub(super) struct Node {
     /// The firewall's lines about clients.
     rules: String,
     is_up: bool,
+    pub record: Record,
+    pub is_enabled: bool,
     pub needs_restart: bool,
     pub free_kib: u64,
 }
@@ -133,32 +161,52 @@ impl Node {
             settings: file.settings.clone(),
             rules: file.clients.iter().copied().map(rule).collect(),
             is_up: true,
+            record: Record::default(),
+            is_enabled: true,
             needs_restart: false,
             free_kib: 15_000_000,
         }
     }
 
-    fn setting_lines(&self) -> String {
-        let line = |(flag, value): (&&str, &&str)| format!("setting {}={value}\n", variable(flag));
-        let own: String = self.settings.iter().map(line).collect();
-        format!("setting ETCD_DATA_DIR=/var/lib/etcd\n{own}schedule {}\n", self.applied.schedule)
+    /// The output of `print_values` on the node with this number.
+    fn values(&self, n: u8) -> String {
+        let cluster = self.applied.spec().cluster;
+        let generated = env_file::settings(&cluster, cluster.member(&name(n)).unwrap());
+        let mut settings: BTreeMap<_, _> =
+            generated.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
+        settings.extend(
+            self.settings.iter().map(|(flag, value)| (variable(flag), (*value).to_owned())),
+        );
+
+        let settings: String =
+            settings.iter().map(|(key, value)| format!("setting {key}={value}\n")).collect();
+        let File { schedule, version, .. } = self.applied;
+        format!("{settings}schedule {schedule}\nrelease {version}\n")
     }
 
-    /// The output of [`NodeReport::script`].
-    fn report(&self, login: Login) -> String {
+    /// The output of [`NodeReport::script`]. etcd refuses the value `7d`.
+    fn report(&self, n: u8, login: Login) -> NodeReport {
         let listed = self.applied.settings.keys().map(|flag| variable(flag)).join(" ");
-        let mut text = format!("disk 5000000 {}\nlisted  {listed}\n", self.free_kib);
-        text += &self.setting_lines();
-        text += "caller 10.0.2.1\nfiltered-by ufw\n";
+        let refused = self.settings.iter().filter(|(_, value)| **value == "7d");
+        let mut parts = vec![
+            format!("disk 5000000 {}\nlisted  {listed}\n", self.free_kib),
+            self.values(n),
+            refused.map(|(flag, _)| format!("refuses {}\n", variable(flag))).collect(),
+            self.record.public.clone(),
+            "caller 10.0.2.1\nfiltered-by ufw\n".to_owned(),
+        ];
+        parts.extend((!self.is_enabled).then(|| "not-enabled\n".to_owned()));
         if login == Login::Sudo {
-            text += if self.needs_restart { "needs-restart\n" } else { "" };
-            write!(text, "root\nfirewall tool ufw\nfirewall place ufw\n{}", self.rules).unwrap();
+            parts.extend(self.needs_restart.then(|| "needs-restart\n".to_owned()));
+            parts.push(self.record.private.clone());
+            parts.push(format!("firewall tool ufw\nfirewall place ufw\n{}", self.rules));
         }
-        text
+        NodeReport::parse(&name(n), &parts.concat())
     }
 }
 
 pub(super) struct World {
+    writer: Writer,
     folder: Folder,
     /// The operator's file, and the serial of its last run.
     file: File,
@@ -178,7 +226,7 @@ pub(super) struct World {
 
 impl World {
     /// Three members behind ufw, which admits only them and Patroni.
-    pub(super) fn new(folder: Folder) -> Self {
+    pub(super) fn new(writer: Writer, folder: Folder) -> Self {
         let file = File {
             members: vec![1, 2, 3],
             version: "3.5.37",
@@ -187,6 +235,7 @@ impl World {
             settings: [("auto-compaction-retention", "1h"), ("max-wals", "7")].into(),
         };
         let mut world = Self {
+            writer,
             folder,
             nodes: file.members.iter().map(|n| (*n, Node::new(&file))).collect(),
             serial: 0,
@@ -210,9 +259,30 @@ impl World {
         self.replaced
             .extend((&old - &self.file.values()).into_iter().map(|value| (value, self.serial)));
         self.nodes = self.file.members.iter().map(|n| (*n, Node::new(&self.file))).collect();
+        self.write_records();
         if self.folder == Folder::Current {
             self.copy = self.file.clone();
             self.locked = (self.serial, self.file.clone());
+        }
+    }
+
+    fn write_records(&mut self) {
+        let hash = |(value, serial): (&String, &u64)| {
+            format!("{serial}:{}", Digest::of(value.as_bytes()).short())
+        };
+        let last_run = format!("last-run {} {}\n", self.serial, self.file.digest());
+        let private = format!("{last_run}replaced {}\n", self.replaced.iter().map(hash).join(" "));
+        let members: String =
+            self.file.members.iter().map(|n| format!("member {}\n", peer_url(*n))).collect();
+
+        for (n, node) in &mut self.nodes {
+            let lines = members.clone() + &node.values(*n);
+            let recorded: String = lines.lines().map(|line| format!("recorded {line}\n")).collect();
+            let public = match self.writer {
+                Writer::ThisVersion => last_run.clone() + &recorded,
+                Writer::Version0_8 => String::new(),
+            };
+            node.record = Record { public, private: private.clone() };
         }
     }
 
@@ -245,7 +315,9 @@ impl World {
 
     /// The new member gets a copy of the others' files.
     pub(super) fn add(&mut self, n: u8) {
-        self.nodes.insert(n, Node::new(&self.file));
+        let mut file = self.file.clone();
+        file.members.push(n);
+        self.nodes.insert(n, Node::new(&file));
     }
 
     /// Deletes quorate's rules for clients, and admits `source` instead, unless that is empty.
@@ -259,15 +331,11 @@ impl World {
         self.certificates = FolderCopy::Older;
     }
 
-    /// The poll and the findings of `status` on the monitoring host.
-    pub(super) fn status(&self, login: Login) -> (Status, Vec<Diagnosis>) {
+    /// Runs `status` on the monitoring host.
+    pub(super) fn status(&self, login: Login) -> Outcome {
         let spec = self.copy.spec();
         let (polled, status) = self.poll(&spec.cluster, login);
-        let files = NodeFiles::placeholder("key".into(), Arc::clone(&spec.etcd));
-        let in_file = spec.cluster.members.iter();
-        let polled_nodes = self.nodes.iter().filter(|(n, _)| polled.member(&name(**n)).is_some());
-        let reports = polled_nodes
-            .map(|(n, node)| (name(*n), NodeReport::parse(&name(*n), &node.report(login))));
+        let in_file = spec.cluster.members.iter().map(|member| &member.name);
         let served = status.answers().map(|seen| ServedCertificate {
             member: seen.node.clone(),
             end_unix: self.days_left * DAY,
@@ -279,7 +347,10 @@ impl World {
         let observed = Observed {
             spec: &spec,
             polled: &polled,
-            node_files: &in_file.map(|member| (member.name.clone(), files.clone())).collect(),
+            node_files: &in_file
+                .map(|name| (name.clone(), NodeFiles::for_member(&spec, name)))
+                .collect(),
+            folder: &self.folder_version(),
             applications: &[ClientStatus::up_to_date(Application::Patroni)],
             is_managed: true,
             locked_id: Some(ClusterId(1)),
@@ -289,13 +360,12 @@ impl World {
             status: &status,
             members_ca: Some(MembersCa::Current),
             served: &ServedCertificates(served.collect()),
-            reports: &reports.collect(),
-            records: self.records(&polled, login),
+            reports: &self.reports(&polled, login),
             now_unix: 0,
             warning_days: 30,
         };
-        let findings = observed.detect().findings;
-        (status, findings)
+        let findings = decide(observed.detect().findings, Occasion::Status);
+        Outcome { health: status.health(), findings, unchecked: observed.unchecked() }
     }
 
     /// The cluster that is polled in the end, and its answers.
@@ -313,8 +383,11 @@ impl World {
         let locked: Vec<_> = self.locked.1.members.iter().copied().map(entry).collect();
         let mut polled = in_file.clone();
         if let Some(listed) = members::changed_list(&in_file.members, &locked, &asked, &status) {
-            polled.members =
-                members::expected(&in_file.members, &listed, &self.records(in_file, login));
+            let (folder, reports) = (self.folder_version(), self.reports(in_file, login));
+            let histories = reports.iter().map(|(node, report)| (node, &report.history));
+            let in_both = members::in_both(&in_file.members, &status);
+            let records = Records::new(&folder, histories.collect(), &in_both);
+            polled.members = members::expected(&in_file.members, &listed, &records);
             members::arrange(&mut status, &asked, &polled.members);
         }
         (polled, status)
@@ -346,21 +419,17 @@ impl World {
         }
     }
 
-    /// The records of the nodes that are in `cluster`, and in the member list.
-    fn records(&self, cluster: &Cluster, login: Login) -> Records {
+    /// The reports of the nodes that are in `cluster`, and in the member list.
+    fn reports(&self, cluster: &Cluster, login: Login) -> BTreeMap<MemberName, NodeReport> {
+        let nodes = self.nodes.iter().filter(|(n, _)| cluster.member(&name(**n)).is_some());
+        nodes.map(|(n, node)| (name(*n), node.report(*n, login))).collect()
+    }
+
+    fn folder_version(&self) -> FolderVersion {
         let (serial, locked) = &self.locked;
         let file = FileVersion { serial: *serial, digest: locked.digest() };
         let last_run = LastRun::Recorded { file, is_finished: true };
-        let folder = FolderVersion { digest: self.copy.digest(), last_run };
-
-        let hash = |(value, serial): (&String, &u64)| {
-            format!("{serial}:{}", Digest::of(value.as_bytes()).short())
-        };
-        let replaced = self.replaced.iter().map(hash).join(" ");
-        let output = format!("{} {}\n{replaced}\n", self.serial, self.file.digest());
-        let nodes = self.nodes.keys().filter(|n| cluster.member(&name(**n)).is_some()).count();
-        let read = if login == Login::Sudo { nodes } else { 0 };
-        Records::new(folder, &vec![output; read], nodes)
+        FolderVersion { digest: self.copy.digest(), last_run }
     }
 }
 

@@ -1,6 +1,9 @@
 //! Reads, compares and writes `/etc/default/etcd`, preserving the settings that the user added.
 
-use std::{borrow::Cow, collections::BTreeSet};
+use std::{
+    borrow::Cow,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use itertools::Itertools;
 
@@ -167,6 +170,18 @@ fn generated_settings(
     let mut entries: Vec<Setting> =
         settings(cluster, member).into_iter().map(|(key, value)| (key.into(), value)).collect();
     entries = with_overrides(entries, kept::of_member(member, facts, inputs));
+    entries = with_keys_of_file(entries, inputs);
+
+    let running = inputs.existing.as_ref().and_then(|existing| existing.members.as_ref());
+    let joins = facts.data.is_none() || inputs.foreign_data(cluster, facts).is_some();
+    match running {
+        Some(members) if joins => with_overrides(entries, joining_settings(member, members)),
+        _ => entries,
+    }
+}
+
+/// Applies the keys of the cluster file that change generated settings.
+fn with_keys_of_file(mut entries: Vec<Setting>, inputs: &NodeInputs) -> Vec<Setting> {
     if let Some(address) = inputs.client_address {
         for (key, value) in &mut entries {
             client_address::apply(address, key, value);
@@ -175,13 +190,22 @@ fn generated_settings(
     if inputs.etcd.client_ca.is_some() {
         entries = with_overrides(entries, [("ETCD_TRUSTED_CA_FILE", CLIENT_CA.to_owned())]);
     }
+    entries
+}
 
-    let running = inputs.existing.as_ref().and_then(|existing| existing.members.as_ref());
-    let joins = facts.data.is_none() || inputs.foreign_data(cluster, facts).is_some();
-    match running {
-        Some(members) if joins => with_overrides(entries, joining_settings(member, members)),
-        _ => entries,
-    }
+/// The generated settings that a member's file should have, but does not, with their planned values.
+pub fn unplanned_settings(
+    cluster: &Cluster,
+    member: &Member,
+    inputs: &NodeInputs,
+    on_node: &BTreeMap<String, String>,
+) -> Vec<Setting> {
+    let base = settings(cluster, member).into_iter().map(|(key, value)| (key.into(), value));
+    let differs = |(key, value): &Setting| {
+        let actual = on_node.get(key.as_ref()).map(|actual| normalize(key, actual));
+        !is_bootstrap_setting(key) && actual != Some(normalize(key, value))
+    };
+    with_keys_of_file(base.collect(), inputs).into_iter().filter(differs).collect()
 }
 
 /// The bootstrap settings with which `member` joins a running cluster of `members`.

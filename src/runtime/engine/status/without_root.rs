@@ -111,7 +111,8 @@ impl PendingReports {
             let script = script.clone();
             // A thread that cannot start is like a node that does not answer.
             let _ = thread::Builder::new().name("report".to_owned()).spawn(move || {
-                let _ = sender.send(read_report(connector.as_ref(), &member, &script));
+                let output = read(connector.as_ref(), &member, &script);
+                let _ = sender.send(output.map(|output| NodeReport::parse(&member.name, &output)));
             });
         }
         Self(pending)
@@ -133,9 +134,10 @@ impl PendingReports {
     }
 }
 
-fn read_report(connector: &dyn Connector, member: &Member, script: &Script) -> Option<NodeReport> {
+/// The output of a read-only script, as the user who logs in.
+pub(super) fn read(connector: &dyn Connector, member: &Member, script: &Script) -> Option<String> {
     let mut host = connector.open_tunnel(member, TunnelLogin::Silent).ok()?.host;
     let call = Call { as_root: false, ..root_call(script) };
     let output = host.run(&[call], &mut |_, _, _| {}).ok()?.pop()?;
-    Some(NodeReport::parse(&member.name, &output.stdout))
+    Some(output.stdout)
 }

@@ -10,7 +10,7 @@ use crate::{
     logic::{
         record::{Detail, Entry},
         script::Script,
-        steps::{self, NodeContext, SurveyedNode},
+        steps::{self, NodeContext, NodeFiles, SurveyedNode},
         survey::{Answer, Facts, ParseFactsError, readiness::Readiness},
     },
     runtime::{
@@ -45,9 +45,9 @@ impl Worker {
             }
         }
 
-        let client_address = self.config.vault.spec().client_addresses.get(&self.member.name);
+        let files = NodeFiles::for_member(self.config.vault.spec(), &self.member.name);
         let mut surveyed = match surveyed {
-            Ok(surveyed) => surveyed.with_client_address(client_address.copied()),
+            Ok(surveyed) => surveyed.for_files(&files),
             Err(error) => return Ok(connection_lost(format!("the survey {error}"))),
         };
         surveyed.inputs.request = Arc::clone(&self.config.request);
