@@ -16,6 +16,7 @@ monitor() { QUORATE_STATE=$HOME/monitor quorate "$@" copy/; }
 start_application() {
   [ ! -e application ] || on "$(cat application)" systemctl stop application
   echo "$1" >application
+  # The exit code is 4 in the scripts whose firewall does not admit this computer.
   quorate connect etcdctl icc-etcd/ --into app --install-dir /root/app || [ $? = 4 ]
   unpack_etcdctl
   tar -c app programs | on "$1" 'tar -x && systemd-run --collect -u application sh -c ". /root/app/etcdctl.env; exec /root/programs/etcdctl watch key"'

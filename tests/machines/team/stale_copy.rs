@@ -43,7 +43,7 @@ pub(crate) fn an_edited_copy_does_not_bring_back_retired_certificates(lab: &Lab)
     let certificate = refusal.stdout.lines().find(|line| line.contains("change: certificate"));
     assert_eq!(certificate.map(|line| line.matches("(expires 20").count()), Some(2));
     // No other command lets the folder catch up.
-    copy.refuses(&["defrag"]);
+    copy.run(&["defrag"]).assert_exit(0);
     copy.refuses(&["up"]);
     fs::remove_file(copy.lock()).expect("cluster.lock");
     copy.refuses(&["up"]).assert_prints(ACCEPT_OLDER_FILE);
