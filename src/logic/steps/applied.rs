@@ -200,11 +200,13 @@ mod tests {
                 !run(dir, &task.probe).0 && run(dir, &task.change).0 && run(dir, &task.probe).0
             );
         };
+        assert_eq!((history().last_run, history().record), (Answer::Absent, None));
+        // A restore on a new disk records its data before the node has settings.
+        apply(None);
+
         let settings =
             "ETCD_MAX_WALS=\"7\"\nETCD_DISCOVERY_PASSWORD=hush\nETCD_INITIAL_CLUSTER_TOKEN=hush\n";
         fs::write(dir.join("etcd"), settings).unwrap();
-        assert_eq!((history().last_run, history().record), (Answer::Absent, None));
-
         apply(None);
         let record = history().record.unwrap();
         assert_eq!((history().last_run, record.members.len()), (Answer::Absent, 5));

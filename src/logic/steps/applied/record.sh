@@ -3,5 +3,5 @@ print_record() {
   if [ -n "$version" ]; then echo "$version"; else head -n 1 "$state/applied" 2>/dev/null || echo 0; fi
   echo "change $change"
   printf 'member %s\n' "$@"
-  print_values | grep -vE "^setting [^=]*($unrecorded)"
+  print_values | sed -E "/^setting [^=]*($unrecorded)/d"
 }
