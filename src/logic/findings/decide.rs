@@ -86,12 +86,12 @@ pub struct Detected {
     source: Source,
     diagnosis: Diagnosis,
     /// The severity that the check has chosen.
-    detected_as: Severity,
+    original_severity: Severity,
 }
 
 impl Detected {
     pub fn new(source: Source, diagnosis: Diagnosis) -> Self {
-        Self { source, detected_as: diagnosis.severity, diagnosis }
+        Self { source, original_severity: diagnosis.severity, diagnosis }
     }
 
     fn is_from_run(&self) -> bool {

@@ -133,7 +133,7 @@ fn warnings(cx: &Context) -> Vec<DiagnosedFinding> {
     ];
     let departed = departed(cx, &run);
     let screen = Screen {
-        checked: &Vec::from_iter(checked.into_iter().flatten()),
+        checked: &checked.into_iter().flatten().collect::<Vec<_>>(),
         has_recovered: !cx.succeeded(),
         is_repaired: live::recovered(cx),
         has_connected: applications::has_connected(cx),

@@ -34,6 +34,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(3);
 const PLAN_POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Debug, Default, PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct State {
     polled_at: Option<Duration>,
     /// The last poll has not returned yet.

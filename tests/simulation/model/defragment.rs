@@ -49,7 +49,7 @@ fn from_older_copy(world: &mut World, operator: &mut Operator) {
 
     world.exceeded_quota = Some(operator.settings_version);
     let deployed = |world: &World| -> Vec<_> {
-        world.machines.iter().map(|m| (m.certificate, m.applied.clone())).collect()
+        world.machines.iter().map(|m| (m.certificate, m.applied)).collect()
     };
     let before = (deployed(world), copy.known.clone());
     copy.request.operation = Operation::Defragment(Defragment::Compact);

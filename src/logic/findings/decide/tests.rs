@@ -166,8 +166,8 @@ fn one_consent_covers_everything_that_is_in_the_way() {
     let files = "!file-in-the-way@n2 !other-unit@n3";
 
     let separate = decide(parse_all(files), preflight(Command::Up));
-    let fixes: Vec<_> = separate.iter().flat_map(Diagnosis::fixes).cloned().collect();
-    assert_eq!(fixes, vec![Fix::MoveAside { nodes: nodes("n2 n3") }; 2]);
+    let offered: Vec<_> = separate.iter().flat_map(Diagnosis::fixes).cloned().collect();
+    assert_eq!(offered, vec![Fix::MoveAside { nodes: nodes("n2 n3") }; 2]);
 
     let detected = parse_all(&format!("plan:!earlier-attempt/empty {files} disk-small@n1"));
     let joined = decide(detected, refused(Command::Up, None));
