@@ -1,5 +1,15 @@
 # Describes what would keep etcd from starting again. With --root, systemctl needs neither root nor D-Bus.
-case $(systemctl --root=/ is-enabled etcd 2>/dev/null) in disabled | masked) echo not-enabled ;; esac
+is_disabled() { case $(systemctl --root=/ is-enabled "$1" 2>/dev/null) in disabled | masked) ;; *) false ;; esac; }
+! is_disabled etcd || echo not-enabled
+[ ! -e "$timer" ] || ! is_disabled "${timer##*/}" || echo timer-not-enabled
+
+# etcd reads its CA file, and opens its data directory, only when it starts.
+if grep -qsF "$ca" "$env_file" && [ -x "${ca%/*}" ] && { [ ! -e "$ca" ] || [ -r "$ca" ]; }; then
+  grep -qs 'BEGIN CERTIFICATE' "$ca" || echo no-ca
+fi
+if [ "$(stat -Lc '%U %a' "$data" 2>/dev/null)" = 'root 700' ]; then
+  [ "$(systemctl show etcd -p User --value 2>/dev/null)" != etcd ] || echo data-closed
+fi
 
 # trial SKIPPED: why etcd does not start with $tried, without that variable. It gets a data directory that
 # cannot be created, so it checks its settings and ends without a trace.

@@ -45,6 +45,7 @@ const HARMED: &[Row] = &[
         w.edit(&[1, 2, 3], "auto-compaction-retention", "7d");
     }),
     ("WWWW WWWW", "a setting of the user's own is refused", |w| w.edit(&[2], "max-txn-ops", "7d")),
+    ("WWWW WWWW", "a member would start alone", |w| w.edit(&[2], "force-new-cluster", "true")),
     ("WWWW WWWW", "etcdctl has removed a member", |w| w.remove(&[3])),
     ("WWWW WWWW", "etcdctl has removed two of three", |w| w.remove(&[2, 3])),
     ("WWWW W?W?", "etcdctl has removed one of five", |w| {
@@ -117,7 +118,7 @@ fn one_cause_gives_one_finding_that_names_it() {
     let refused = |w: &mut World| w.edit(&[1, 2, 3], "auto-compaction-retention", "7d");
     assert_eq!(
         reported(Folder::Current, Login::Plain, refused),
-        ["setting-refused/in-file: etcd on n1, n2 and n3 will not start again: it refuses \
+        ["will-not-start/in-file: etcd on n1, n2 and n3 will not start again: it refuses \
           ETCD_AUTO_COMPACTION_RETENTION=7d."]
     );
     assert_eq!(

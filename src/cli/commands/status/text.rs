@@ -53,7 +53,9 @@ pub(super) fn details(report: &StatusReport, paint: Paint) -> String {
 
 /// What `--verbose` adds.
 pub(super) fn unchecked(report: &StatusReport) -> String {
-    report.unchecked.iter().map(|sentence| format!("\n{sentence}\n")).collect()
+    let always = "Only `quorate check` compares the nodes' other files, such as etcd's unit.";
+    let sentences = report.unchecked.iter().map(String::as_str).chain([always]);
+    sentences.map(|sentence| format!("\n{sentence}\n")).collect()
 }
 
 /// Formats one row per member: aligned columns, or the error if the member did not respond.
