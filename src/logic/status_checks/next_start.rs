@@ -29,7 +29,6 @@ const TRUE: [&str; 6] = ["1", "t", "T", "TRUE", "true", "True"];
 enum Trap {
     LeavesCluster,
     NoCa,
-    DataClosed,
     Disabled,
     TimerDisabled,
 }
@@ -42,7 +41,7 @@ pub struct NextStart {
 }
 
 impl NextStart {
-    /// Needs the functions and variables of `NodeValues::function`, and `$data`.
+    /// Needs the functions and variables of `NodeValues::function`.
     pub(super) fn script() -> ScriptBuilder {
         let excluded = EXCLUDED_FLAGS.map(variable).join("|");
         Script::builder()
@@ -55,7 +54,6 @@ impl NextStart {
     pub(super) fn parse(output: &str) -> Self {
         let trap = |line: &str| match line {
             "no-ca" => Some(Trap::NoCa),
-            "data-closed" => Some(Trap::DataClosed),
             "not-enabled" => Some(Trap::Disabled),
             "timer-not-enabled" => Some(Trap::TimerDisabled),
             _ => {
@@ -104,7 +102,6 @@ pub(super) fn findings(observed: &Observed<'_>, age: FolderAge) -> Vec<Diagnosis
         let key = match trap {
             Trap::LeavesCluster => Key::WILL_NOT_START_ALONE,
             Trap::NoCa => Key::WILL_NOT_START_CA,
-            Trap::DataClosed => Key::WILL_NOT_START_DATA,
             Trap::Disabled if can_run_up => Key::NOT_ENABLED,
             Trap::Disabled => Key::NOT_ENABLED_BY_HAND,
             Trap::TimerDisabled => Key::NOT_ENABLED_TIMER,

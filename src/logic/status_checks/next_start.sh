@@ -3,12 +3,9 @@ is_disabled() { case $(systemctl --root=/ is-enabled "$1" 2>/dev/null) in disabl
 ! is_disabled etcd || echo not-enabled
 [ ! -e "$timer" ] || ! is_disabled "${timer##*/}" || echo timer-not-enabled
 
-# etcd reads its CA file, and opens its data directory, only when it starts.
+# etcd reads its CA file only when it starts.
 if grep -qsF "$ca" "$env_file" && [ -x "${ca%/*}" ] && { [ ! -e "$ca" ] || [ -r "$ca" ]; }; then
   grep -qs 'BEGIN CERTIFICATE' "$ca" || echo no-ca
-fi
-if [ "$(stat -Lc '%U %a' "$data" 2>/dev/null)" = 'root 700' ]; then
-  [ "$(systemctl show etcd -p User --value 2>/dev/null)" != etcd ] || echo data-closed
 fi
 
 # trial SKIPPED: why etcd does not start with $tried, without that variable. It gets a data directory that
