@@ -157,7 +157,7 @@ serves_as_before() {
 
 # Returns just after a start has timed out, while systemd pauses before the next one.
 await_pause() {
-  for state in start auto-restart; do
-    until [ "$(systemctl show etcd -p SubState --value)" = $state ]; do sleep 0.1; done
+  for unit_state in start auto-restart; do
+    until [ "$(systemctl show etcd -p SubState --value)" = "$unit_state" ]; do sleep 0.1; done
   done
 }
