@@ -9,15 +9,16 @@ if grep -qsF "$ca" "$env_file" && [ -x "${ca%/*}" ] && { [ ! -e "$ca" ] || [ -r 
 fi
 
 # trial SKIPPED: why etcd does not start with $tried, without that variable. It gets a data directory that
-# cannot be created, so it checks its settings and ends without a trace.
+# cannot be created, so it checks its settings and ends without a trace. Started through a file
+# descriptor, the process is not named etcd, so `pidof etcd` and a survey do not mistake it for a member.
 trial() (
   set -f
   IFS='
 '
   url=http://127.0.0.1:0
   # shellcheck disable=SC2046 # one argument for each line
-  timeout 2 env -i $(printf '%s\n' "$tried" | grep -v "^$1=") "$program" --data-dir /proc/quorate-trial \
-    --listen-client-urls $url --advertise-client-urls $url --listen-peer-urls $url 2>&1 </dev/null |
+  timeout 2 env -i $(printf '%s\n' "$tried" | grep -v "^$1=") /proc/self/fd/3 --data-dir /proc/quorate-trial \
+    --listen-client-urls $url --advertise-client-urls $url --listen-peer-urls $url 2>&1 </dev/null 3<"$program" |
     fatal | grep -v /proc/quorate-trial | sed 's/"ts":[^,]*,//; s/^[0-9-]* [0-9:.]* . | //'
 )
 
