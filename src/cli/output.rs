@@ -9,7 +9,7 @@ use crate::{
     event::RunState,
     logic::findings::Diagnosis,
     runtime::backup::{Progress, Update},
-    ui::{plain::wrap::for_terminal, screen::widgets::member_table},
+    ui::{plain::wrap::for_terminal, screen::run::widgets::member_table},
 };
 
 /// The columns of standard output. A pipe or a file has no limit.

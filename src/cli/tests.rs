@@ -33,7 +33,7 @@ use crate::{
         plain::summary,
         screen::{
             Capabilities, Context,
-            pages::cluster::{choices, failure::FailurePanel},
+            cluster::pages::cluster::{choices, failure::FailurePanel},
         },
     },
 };

@@ -46,7 +46,8 @@ use crate::{
     },
     ui::{
         screen::{
-            self, Capabilities, Context, Model, OpenedFrom, PageId, PlanOrigin, RunMode, live,
+            self, Capabilities, Context, Model, OpenedFrom, PageId, PlanOrigin, RunMode,
+            cluster::live,
         },
         terminal,
     },

@@ -4,53 +4,35 @@
 //! Pure: no clock, file, network, terminal or thread. Effects say what the front end has to do; the
 //! results come back as messages.
 
-pub mod answers;
-pub mod applications;
-pub mod backups;
-pub mod context;
-mod dialog;
-pub mod edits;
-pub mod findings;
-pub mod firewalls;
-pub mod fixes;
-pub mod folder;
-mod hand_over;
-pub mod health;
-pub mod importing;
-pub mod input;
-mod job;
-mod kubernetes;
-pub mod live;
-mod menu_item;
+pub mod cluster;
+pub mod frame;
+pub mod kit;
+pub mod lab;
 pub mod model;
-mod msg;
-mod navigation;
-pub mod operations;
-pub mod other_ca;
-mod page;
-pub mod pages;
-pub mod predictions;
-pub mod problems;
 pub mod replay;
-pub mod status_line;
-mod update;
-mod verification;
+pub mod run;
+pub mod update;
 mod view;
-pub mod widgets;
+pub mod wizard;
 
-pub(crate) use self::page::{BottomPane, Page};
+pub(crate) use self::frame::page::{BottomPane, Page};
 pub use self::{
-    context::{Appearance, Capabilities, Context, OpenedFrom, Overlay, RunMode},
-    dialog::{Choice, Dialog, DialogKind, PendingPrompt},
-    input::key_hints::{KeyHint, key_hints},
-    job::{Artifact, CertificateFiles, Job, JobError, JobProgress, JobResult, LoginRequest},
-    menu_item::MenuItem,
-    model::{Model, PlanOrigin},
-    msg::{Effect, Exit, Msg, ReplaySource},
-    navigation::{Destination, breadcrumbs::StepStatus},
-    pages::{PageId, Pages},
-    status_line::status_line,
+    frame::{
+        breadcrumbs::StepStatus,
+        context::{Appearance, Capabilities, Context, OpenedFrom, Overlay, RunMode},
+        destination::Destination,
+        dialog::{Choice, Dialog, DialogKind, PendingPrompt},
+        effect::{Effect, Exit, Msg, ReplaySource},
+    },
+    model::{
+        Model, PlanOrigin,
+        job::{Artifact, CertificateFiles, Job, JobError, JobProgress, JobResult, LoginRequest},
+        key_hints::{KeyHint, key_hints},
+        pages::{PageId, Pages},
+        status_line::status_line,
+    },
     update::{follow_replay, update},
-    view::view,
+    view::{exit_summary, view},
+    wizard::menu_item::MenuItem,
 };
 pub use crate::runtime::engine::{DrillStep, RunCommand};

@@ -49,8 +49,7 @@ use crate::{
         steps::Request,
     },
     ui::screen::{
-        Appearance, Exit, JobResult, Model, Msg, PlanOrigin, RunCommand, view,
-        widgets::exit_summary,
+        Appearance, Exit, JobResult, Model, Msg, PlanOrigin, RunCommand, exit_summary, view,
     },
 };
 

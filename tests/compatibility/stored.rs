@@ -22,7 +22,9 @@ use quorate::{
     event::{RunEvent, RunState, Stamped},
     logic::record::Record,
     runtime::backup::Metadata,
-    ui::screen::{Context, MenuItem, Model, Msg, PageId, answers::draft::Draft, update, view},
+    ui::screen::{
+        Context, MenuItem, Model, Msg, PageId, update, view, wizard::answers::draft::Draft,
+    },
 };
 use ratatui::{Terminal, backend::TestBackend};
 use serde_json::Value;

@@ -13,13 +13,12 @@ use quorate::{
         ssh_config::UserSource,
     },
     ui::screen::{
-        Context, Effect, Job, JobResult, Model, Msg, PageId,
-        answers::nodes::{LoginResult, LoginStage},
-        update,
+        Context, Effect, Job, JobResult, Model, Msg, PageId, update,
+        wizard::answers::nodes::{LoginResult, LoginStage},
     },
 };
 
-use super::{key, ui_text, wizard::logged_in};
+use crate::{key, ui_text, wizard::logged_in};
 
 const FINGERPRINTS: [&str; 4] = [
     "SHA256:1e80gvfWyvEB8piZATnv2L0iDSjI7C6CMXuXIdMj8Zk",

@@ -18,13 +18,15 @@ use quorate::{
     },
     ui::screen::{
         Effect, Exit, Job, JobError, JobProgress, JobResult, Model, Msg, PageId, RunCommand,
-        backups::{BackupJob, BackupReport},
-        pages::cluster::{ClusterAction, choices},
+        cluster::{
+            live::backups::{BackupJob, BackupReport},
+            pages::cluster::{ClusterAction, choices},
+        },
         update,
     },
 };
 
-use super::{HEALTHY, draw, enter, key, model_at, snapshot};
+use crate::{HEALTHY, draw, enter, key, model_at, snapshot};
 
 pub(super) const NOW: i64 = 100_000;
 

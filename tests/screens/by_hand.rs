@@ -10,12 +10,12 @@ use quorate::{
         training::course::Course,
     },
     ui::screen::{
-        Appearance, Effect, Exit, Model, Msg, PageId, RunCommand, RunMode, pages::guided, update,
+        Appearance, Effect, Exit, Model, Msg, PageId, RunCommand, RunMode, run::pages::guided,
+        update,
     },
 };
 
-use super::{HEALTHY, draw, key, play, snapshot, ui_text};
-use crate::shared::snapshots::assert_snapshot;
+use crate::{HEALTHY, draw, key, play, shared::snapshots::assert_snapshot, snapshot, ui_text};
 
 pub(super) fn member(number: usize) -> MemberName {
     format!("icc-etcd-{number}").parse().expect("a name")

@@ -4,10 +4,10 @@ use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Step},
     logic::spec::Application,
-    ui::screen::{Model, Msg, Overlay, PageId, RunMode, answers::etcd::Purpose, update},
+    ui::screen::{Model, Msg, Overlay, PageId, RunMode, update, wizard::answers::etcd::Purpose},
 };
 
-use super::{
+use crate::{
     HEALTHY,
     drill::{DRILL, drill},
     key,
@@ -17,11 +17,13 @@ use super::{
     records,
     replay::replayed,
     save_pictures,
-    shared::sweep::{self, sweep},
+    shared::{
+        calm_frames::flaws,
+        sweep::{self, sweep},
+    },
     sizes::{all_pages, page_states},
     ui_text, words,
 };
-use crate::shared::calm_frames::flaws;
 
 const SIZES: [(u16, u16); 2] = [(80, 24), (120, 40)];
 const DEMO: &str = include_str!("../../assets/demo/run.ndjson");

@@ -13,13 +13,12 @@ use quorate::{
         sort::{File, Sorted},
     },
     ui::screen::{
-        Effect, Job, JobError, JobResult, Model, Msg, PageId,
-        answers::certificates::{Folder, source},
-        update,
+        Effect, Job, JobError, JobResult, Model, Msg, PageId, update,
+        wizard::answers::certificates::{Folder, source},
     },
 };
 
-use super::{edits::type_text, key, snapshot, ui_text, wizard::etcd, words};
+use crate::{edits::type_text, key, snapshot, ui_text, wizard::etcd, words};
 
 /// A Unix time at which the certificates are valid.
 const NOW: i64 = 1_795_000_000;

@@ -2,12 +2,15 @@
 
 use crossterm::event::KeyCode;
 use quorate::ui::screen::{
-    Effect, Exit, Model, Msg, PageId, operations,
-    pages::cluster::{ClusterAction, choices},
+    Effect, Exit, Model, Msg, PageId,
+    cluster::{
+        operations,
+        pages::cluster::{ClusterAction, choices},
+    },
     update,
 };
 
-use super::{HEALTHY, draw, key, model_at, snapshot};
+use crate::{HEALTHY, draw, key, model_at, snapshot};
 
 /// The page, opened from that of the cluster.
 pub(super) fn changes() -> Model {

@@ -10,18 +10,17 @@ use quorate::{
         survey::{firewall::Firewall, firewall_survey::FirewallSurvey},
     },
     ui::screen::{
-        Effect, Job, JobError, JobResult, MenuItem, Model, Msg, PageId,
-        answers::{
+        Effect, Job, JobError, JobResult, MenuItem, Model, Msg, PageId, update,
+        wizard::answers::{
             clients,
             draft::Draft,
             etcd::{Purpose, Setting},
             nodes::{LoginResult, SshRoute},
         },
-        update,
     },
 };
 
-use super::{
+use crate::{
     NO_PACKAGES, assert_shows,
     backups::backups,
     connect,

@@ -19,14 +19,14 @@ use quorate::{
     },
     ui::screen::{
         Effect, Exit, Job, JobResult, Model, Msg, PageId,
-        importing::ImportReport,
-        pages::commands::{Commands, rows_on_exit},
+        cluster::pages::commands::{Commands, rows_on_exit},
         update,
+        wizard::pages::import::job::ImportReport,
     },
 };
 use ratatui::buffer::Cell;
 
-use super::{
+use crate::{
     HEALTHY, assert_shows,
     by_hand::member,
     draw,

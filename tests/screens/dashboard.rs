@@ -13,15 +13,16 @@ use quorate::{
     logic::steps::backup::status::{BackupEntry, BackupStatus},
     ui::screen::{
         Appearance, Effect, Job, JobResult, Model, PageId,
-        backups::BackupReport,
-        live::{repair_options::RepairOptions, vitals::MAX_SAMPLES},
-        pages::cluster::{ClusterAction, choices},
+        cluster::{
+            live::{backups::BackupReport, repair_options::RepairOptions, vitals::MAX_SAMPLES},
+            pages::cluster::{ClusterAction, choices},
+        },
         status_line,
     },
 };
 
 use self::scene::{LONG, SHORT, Scene};
-use super::{AGREES, draw, key, model_at, shared::sweep::sweep, snapshot, ui_text};
+use crate::{AGREES, draw, key, model_at, shared::sweep::sweep, snapshot, ui_text};
 
 const CAN_REPAIR: RepairOptions =
     RepairOptions { can_repair: true, findings: Vec::new(), error: None };

@@ -9,17 +9,16 @@ use quorate::{
     ui::screen::{
         Dialog, DrillStep, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId,
         ReplaySource, RunCommand, RunMode,
-        pages::{
-            cluster,
-            drill::{DrillAction, choices},
-        },
-        replay::{State, nested::LoadedReplay},
+        cluster::pages::cluster,
+        exit_summary,
+        lab::pages::drill::{DrillAction, choices},
+        replay::State,
         update,
-        widgets::exit_summary,
+        update::nested_replay::LoadedReplay,
     },
 };
 
-use super::{NO_PACKAGES, draw, enter, key, model_at, records, snapshot, ui_text};
+use crate::{NO_PACKAGES, draw, enter, key, model_at, records, snapshot, ui_text};
 
 pub(crate) const DRILL: &str = include_str!("../fixtures/screens/drill.ndjson");
 

@@ -16,13 +16,15 @@ use quorate::{
     ui::screen::{
         Context, Effect, Exit, Job, JobError, JobResult, Model, Msg, OpenedFrom, Overlay, PageId,
         RunCommand,
-        backups::BackupJob,
-        edits::{EditKind, NewMember, NewMemberError},
+        cluster::{
+            edits::{EditKind, NewMember, NewMemberError},
+            live::backups::BackupJob,
+        },
         update,
     },
 };
 
-use super::{
+use crate::{
     FOREIGN_DATA, HEALTHY, NO_PACKAGES, assert_shows, changes::changes, enter, key, model_at,
     operations::emit, snapshot, ui_text, words,
 };

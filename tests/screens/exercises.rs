@@ -23,18 +23,18 @@ use quorate::{
             report::{self, Detail},
         },
         screen::{
-            Effect, Exit, Job, JobResult, Model, Msg, OpenedFrom, PageId, RunMode, live,
-            pages::cluster::ClusterAction,
-            replay::{self, nested::LoadedReplay},
-            update,
-            widgets::exit_summary,
+            Effect, Exit, Job, JobResult, Model, Msg, OpenedFrom, PageId, RunMode,
+            cluster::pages::cluster::ClusterAction, exit_summary, replay, update,
+            update::nested_replay::LoadedReplay,
         },
     },
 };
 
 use self::lab::Lab;
-use super::{AGREES, HEALTHY, NO_PACKAGES, draw, live::status, snapshot, words};
-use crate::shared::snapshots::assert_snapshot;
+use crate::{
+    AGREES, HEALTHY, NO_PACKAGES, draw, live::status, shared::snapshots::assert_snapshot, snapshot,
+    words,
+};
 
 fn named(name: &str) -> &'static Exercise {
     Course::built_in().exercise(name).expect("an exercise")
@@ -184,7 +184,8 @@ fn every_step_fits_above_the_shell_with_its_hint_and_its_whole_command() {
         let assert_fits = |lab: &Lab, texts: &[&str]| {
             let screen = words(&lab.text()).replace(' ', "");
             for text in texts {
-                let text = live::repair_shell::fill(&lab.model, text).expect("a shell");
+                let text = quorate::ui::screen::lab::repair_shell::fill(&lab.model, text)
+                    .expect("a shell");
                 let is_shown = screen.contains(&words(&text).replace([' ', '`', '*'], ""));
                 assert!(is_shown && !text.contains("{o"), "{text} on\n{}", lab.text());
             }
@@ -486,7 +487,7 @@ fn after_a_check_practice_machines_can_be_drilled_and_reset_but_live_ones_cannot
     lab.press(&"icc-etcd".chars().map(Char).chain([Enter]).collect::<Vec<_>>());
     assert_eq!(lab.exit, Some(Exit::StartOver));
     lab.model.mode = RunMode::Live;
-    let offered = quorate::ui::screen::pages::cluster::choices(&lab.model);
+    let offered = quorate::ui::screen::cluster::pages::cluster::choices(&lab.model);
     assert!(
         !offered.contains(&ClusterAction::Drill) && !offered.contains(&ClusterAction::StartOver)
     );

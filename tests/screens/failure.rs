@@ -7,11 +7,11 @@ use quorate::{
     logic::{record::Record, steps::Operation},
     ui::screen::{
         Artifact, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId, RunCommand,
-        StepStatus, pages::cluster::failure::FailureAction, problems, update,
+        StepStatus, cluster::pages::cluster::failure::FailureAction, run::problems, update,
     },
 };
 
-use super::{NO_PACKAGES, key, snapshot, ui_text};
+use crate::{NO_PACKAGES, key, snapshot, ui_text};
 
 /// The proxy setting as it appears in the event, with the password redacted.
 const PROXY: &str = "Acquire::http::Proxy \"http://…@proxy.example:3128/\";";

@@ -19,14 +19,14 @@ use quorate::{
     ui::screen::{
         Choice, Context, Dialog, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId,
         RunCommand, RunMode,
-        backups::{BackupJob, BackupReport},
-        importing::ImportReport,
-        input::outline::Control,
+        cluster::live::backups::{BackupJob, BackupReport},
+        kit::outline::Control,
         update,
+        wizard::pages::import::job::ImportReport,
     },
 };
 
-use super::{
+use crate::{
     HEALTHY,
     backups::{NOW, listing},
     key, model_at, press,

@@ -4,13 +4,12 @@ use crossterm::event::KeyCode;
 use quorate::{
     app::importing::{FoundCluster, SavedCluster},
     ui::screen::{
-        Effect, Exit, Job, JobError, JobResult, MenuItem, Model, Msg, PageId,
-        importing::{ImportJob, ImportReport},
-        update,
+        Effect, Exit, Job, JobError, JobResult, MenuItem, Model, Msg, PageId, update,
+        wizard::pages::import::job::{ImportJob, ImportReport},
     },
 };
 
-use super::{edits::type_text, enter, key, snapshot, ui_text, wizard::welcome};
+use crate::{edits::type_text, enter, key, snapshot, ui_text, wizard::welcome};
 
 pub(super) fn asking() -> Model {
     let mut model = welcome();

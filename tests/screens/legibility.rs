@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use crossterm::event::KeyCode;
 use quorate::ui::screen::{
-    Appearance, Model, Msg, Overlay, PageId, input::keymap::Command, update,
-    widgets::row_writer::OVERFLOW_NOTICE,
+    Appearance, Model, Msg, Overlay, PageId,
+    kit::{keymap::Command, row_writer::OVERFLOW_NOTICE},
+    update,
 };
 use ratatui::{
     buffer::{Buffer, Cell},
@@ -13,7 +14,7 @@ use ratatui::{
 };
 use serde_json::Value;
 
-use super::{
+use crate::{
     HEALTHY, NO_PACKAGES, TO_CERTIFICATES, draw,
     drill::DRILL,
     key, model_at, play,

@@ -5,8 +5,7 @@ use std::time::Duration;
 use crossterm::event::KeyCode;
 use quorate::{
     logic::{
-        findings::FixKind,
-        findings::{Key, found, values},
+        findings::{FixKind, Key, found, values},
         record::Record,
         status::{DownCause, MemberStatus, Reach, Readings, Status},
         training::course::Course,
@@ -14,13 +13,15 @@ use quorate::{
     runtime::{engine::etcd::RequestError, ssh::https::TlsFault},
     ui::screen::{
         Artifact, Dialog, Effect, Exit, Job, JobResult, Model, Msg, RunMode,
-        live::repair_options::RepairOptions,
-        pages::cluster::{ClusterAction, choices},
+        cluster::{
+            live::repair_options::RepairOptions,
+            pages::cluster::{ClusterAction, choices},
+        },
         update,
     },
 };
 
-use super::{AGREES, HEALTHY, draw, model_at, snapshot};
+use crate::{AGREES, HEALTHY, draw, model_at, snapshot};
 
 fn result() -> Model {
     let mut model = model_at(HEALTHY, u64::MAX);

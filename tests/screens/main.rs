@@ -70,8 +70,8 @@ use quorate::{
     ui::{
         export::svg,
         screen::{
-            Appearance, Context, Effect, Model, Msg, Overlay, RunCommand, RunMode, update, view,
-            widgets::exit_summary,
+            Appearance, Context, Effect, Model, Msg, Overlay, RunCommand, RunMode, exit_summary,
+            update, view,
         },
     },
 };

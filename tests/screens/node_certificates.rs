@@ -14,16 +14,15 @@ use quorate::{
         ssh::connect::RootAccess,
     },
     ui::screen::{
-        Effect, Job, JobError, JobResult, Model, Msg, PageId,
-        answers::{
+        Effect, Job, JobError, JobResult, Model, Msg, PageId, update,
+        wizard::answers::{
             draft::Draft,
             nodes::{LoginResult, LoginStage},
         },
-        update,
     },
 };
 
-use super::{
+use crate::{
     key, snapshot, ui_text,
     wizard::{logged_in, welcome},
 };

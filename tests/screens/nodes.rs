@@ -6,17 +6,16 @@ use quorate::{
     logic::{machine_list::parse_machine, survey::Facts},
     runtime::ssh::connect::RootAccess,
     ui::screen::{
-        Context, Effect, Job, JobProgress, JobResult, MenuItem, Model, Msg, PageId,
-        answers::{
+        Context, Effect, Job, JobProgress, JobResult, MenuItem, Model, Msg, PageId, update,
+        wizard::answers::{
             draft::Draft,
             etcd,
             nodes::{LoginResult, LoginStage, SshRoute},
         },
-        update,
     },
 };
 
-use super::{
+use crate::{
     assert_shows, draw, snapshot, ui_text,
     wizard::{self, logged_in},
     words,

@@ -10,11 +10,12 @@ use quorate::{
     },
     runtime::ssh::connect::RootAccess,
     ui::screen::{
-        Effect, Job, JobResult, MenuItem, Model, Msg, PageId, answers::etcd::Setting, update,
+        Effect, Job, JobResult, MenuItem, Model, Msg, PageId, update,
+        wizard::answers::etcd::Setting,
     },
 };
 
-use super::{
+use crate::{
     assert_snapshot, draw,
     edits::type_text,
     key, snapshot, ui_text,
@@ -201,9 +202,10 @@ fn a_machine_that_cannot_install_the_package_gets_a_release() {
 #[test]
 fn a_new_file_closes_the_peer_port_only_if_every_member_can_still_get_in() {
     let is_closed = |model: &Model| {
-        let cluster = quorate::ui::screen::answers::etcd::cluster(model).expect("valid answers");
-        let etcd =
-            quorate::ui::screen::answers::etcd::section(model, &cluster).expect("valid answers");
+        let cluster =
+            quorate::ui::screen::wizard::answers::etcd::cluster(model).expect("valid answers");
+        let etcd = quorate::ui::screen::wizard::answers::etcd::section(model, &cluster)
+            .expect("valid answers");
         etcd.settings.get("peer-cert-allowed-hostname").is_some_and(|name| name == "localhost")
     };
     let mut model = etcd();

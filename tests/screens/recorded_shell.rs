@@ -8,12 +8,13 @@ use quorate::{
     ui::{
         export::frames::{RenderOptions, lacks_shells, render_frames, render_still},
         screen::{
-            Effect, Model, Msg, PageId, RunCommand, RunMode, pages::guided::GuidedChoice, update,
+            Effect, Model, Msg, PageId, RunCommand, RunMode, run::pages::guided::GuidedChoice,
+            update,
         },
     },
 };
 
-use super::{HEALTHY, TO_CERTIFICATES, key, play};
+use crate::{HEALTHY, TO_CERTIFICATES, key, play};
 
 const OUTPUT: &str = "# sha256sum key.pem; cat key.pem\r\n\
     9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\r\n\

@@ -7,15 +7,14 @@ use quorate::{
     logic::{record::Record, run_view::RunView},
     runtime::history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
     ui::screen::{
-        Effect, Model, Msg, Overlay, PageId,
-        answers::etcd::Setting,
-        follow_replay,
+        Effect, Model, Msg, Overlay, PageId, follow_replay,
         replay::{self, SeekResult, State, StateUpdate},
         update,
+        wizard::answers::etcd::Setting,
     },
 };
 
-use super::{AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, key, shared::sweep, snapshot, ui_text};
+use crate::{AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, key, shared::sweep, snapshot, ui_text};
 
 pub(super) const BY_HAND: &str = include_str!("../fixtures/logs/v1-by-hand.ndjson");
 const DRILL: &str = include_str!("../fixtures/logs/v1-drill.ndjson");

@@ -16,12 +16,13 @@ use quorate::{
     },
     ui::screen::{
         Artifact, Effect, Exit, Job, JobError, JobResult, Model, Msg, OpenedFrom, PageId,
-        RunCommand, RunMode, update, widgets::exit_summary,
+        RunCommand, RunMode, exit_summary, update,
     },
 };
 
-use super::{HEALTHY, NO_PACKAGES, draw, key, snapshot, ui_text};
-use crate::shared::snapshots::assert_snapshot;
+use crate::{
+    HEALTHY, NO_PACKAGES, draw, key, shared::snapshots::assert_snapshot, snapshot, ui_text,
+};
 
 /// The cluster of the recorded runs.
 fn cluster() -> Cluster {

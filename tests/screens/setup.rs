@@ -3,12 +3,12 @@
 use crossterm::event::KeyCode;
 use quorate::{
     logic::record::Record,
-    ui::screen::{Model, Msg, Overlay, PageId, input::keymap::Command, update},
+    ui::screen::{Model, Msg, Overlay, PageId, kit::keymap::Command, update},
 };
 use ratatui::style::{Color, Modifier};
 use serde_json::{Value, json};
 
-use super::{
+use crate::{
     HEALTHY, assert_snapshot, key,
     legibility::{SIZES, frame, text, with_members},
     model_at, save_pictures, ui_text,

@@ -7,11 +7,11 @@ use quorate::{
     event::RunEvent,
     logic::spec::Spec,
     ui::screen::{
-        Context, Effect, Model, Msg, Overlay, PageId, pages::guided, update, widgets::exit_summary,
+        Context, Effect, Model, Msg, Overlay, PageId, exit_summary, run::pages::guided, update,
     },
 };
 
-use super::{
+use crate::{
     AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, access,
     backups::backups,
     certificates,

@@ -2,10 +2,10 @@
 
 use quorate::ui::screen::{
     Model,
-    answers::{draft::Draft, etcd::Setting},
+    wizard::answers::{draft::Draft, etcd::Setting},
 };
 
-use super::{
+use crate::{
     draw,
     edits::{type_text, unreadable, upgrading},
     enter, wizard,

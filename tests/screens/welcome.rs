@@ -8,12 +8,12 @@ use quorate::{
     base::platform,
     runtime::practice::{self, Check, Verdict},
     ui::screen::{
-        Context, Effect, Exit, JobProgress, JobResult, MenuItem, Model, Msg, PageId,
-        answers::draft::Draft, update,
+        Context, Effect, Exit, JobProgress, JobResult, MenuItem, Model, Msg, PageId, update,
+        wizard::answers::draft::Draft,
     },
 };
 
-use super::{key, snapshot, ui_text, wizard::welcome};
+use crate::{key, snapshot, ui_text, wizard::welcome};
 
 pub(super) fn states() -> Vec<Model> {
     vec![welcome(), with_new_and_deleted_folders(), without_root_or_prerequisites()]

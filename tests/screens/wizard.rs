@@ -6,15 +6,16 @@ use crossterm::event::KeyCode;
 use quorate::{
     app::new_cluster::{self, NewCluster, SaveError},
     ui::screen::{
-        Context, Effect, Exit, Job, JobResult, MenuItem, Model, Msg, OpenedFrom, PageId,
-        answers::{draft::Draft, etcd::Setting},
-        update,
+        Context, Effect, Exit, Job, JobResult, MenuItem, Model, Msg, OpenedFrom, PageId, update,
+        wizard::answers::{draft::Draft, etcd::Setting},
     },
 };
 
 pub(super) use self::pages::{building, etcd, facts, logged_in, nodes, welcome};
-use super::{FOREIGN_DATA, NO_PACKAGES, draw, key, model_at, snapshot, ui_text};
-use crate::shared::snapshots::assert_snapshot;
+use crate::{
+    FOREIGN_DATA, NO_PACKAGES, draw, key, model_at, shared::snapshots::assert_snapshot, snapshot,
+    ui_text,
+};
 
 #[test]
 fn the_wizard() {

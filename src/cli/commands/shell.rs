@@ -36,7 +36,7 @@ use crate::{
     runtime::engine::observe::{ObservedStep, ObservedTask},
     ui::{
         plain::{ask, lines::Paint},
-        screen::widgets::text,
+        screen::kit::text,
     },
 };
 

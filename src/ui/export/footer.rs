@@ -8,7 +8,7 @@ use ratatui::{
 
 use crate::{
     runtime::history::{chapters::Chapter, excerpt::split_poster},
-    ui::screen::widgets::{layout::split_bottom, row_writer::RowWriter, text, theme::Theme},
+    ui::screen::kit::{layout::split_bottom, row_writer::RowWriter, text, theme::Theme},
 };
 
 /// Draws the chapter with this index: its title, its place among the others, and its caption.

@@ -11,7 +11,7 @@ use crate::{
     },
     ui::screen::{
         JobError, JobProgress,
-        backups::{BackupJob, BackupReport},
+        cluster::live::backups::{BackupJob, BackupReport},
     },
 };
 

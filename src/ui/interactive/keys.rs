@@ -18,7 +18,7 @@ use crate::{
     ui::{
         screen::{
             self, Capabilities, Context, Model, OpenedFrom, PageId,
-            pages::keys::{Keys, Stage},
+            run::pages::keys::{Keys, Stage},
         },
         terminal,
     },

@@ -16,7 +16,7 @@ use crate::{
     ui::{
         screen::{
             JobError,
-            edits::{NewMember, NewMemberError},
+            cluster::edits::{NewMember, NewMemberError},
         },
         terminal::route,
     },

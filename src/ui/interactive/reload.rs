@@ -13,7 +13,7 @@ use crate::{
     base::sanitize,
     runtime::engine::RunConfig,
     ui::{
-        screen::{self, Context, Model, PageId, pages::unreadable::Unreadable},
+        screen::{self, Context, Model, PageId, run::pages::unreadable::Unreadable},
         terminal,
     },
 };

@@ -37,12 +37,10 @@ use crate::{
         export::report::{self, Detail, answers, verify},
         screen::{
             Artifact, CertificateFiles, Job, JobError, JobProgress, JobResult, ReplaySource,
-            backups::BackupJob,
-            findings::StatusFindings,
-            live::{
-                exercise::{ExerciseJob, ExerciseReport},
-                repair_options::RepairOptions,
+            cluster::live::{
+                backups::BackupJob, findings::StatusFindings, repair_options::RepairOptions,
             },
+            lab::exercise::{ExerciseJob, ExerciseReport},
         },
         terminal::{ReplayOptions, Service, Services, ShellOpener},
     },

@@ -33,7 +33,7 @@ use crate::{
     ui::{
         screen::{
             self, Context, MenuItem, Model, OpenedFrom, PageId,
-            answers::{Answers, draft::Draft},
+            wizard::answers::{Answers, draft::Draft},
         },
         terminal,
     },

@@ -1,6 +1,10 @@
 //! The screen's complete state.
 
+pub mod job;
+pub mod key_hints;
+pub mod pages;
 mod plan_origin;
+pub mod status_line;
 
 use std::{
     ops::{Deref, DerefMut},
@@ -8,13 +12,16 @@ use std::{
 };
 
 pub use self::plan_origin::PlanOrigin;
-use super::{
-    Context, Overlay, PageId, Pages, StepStatus,
-    input::{field::Field, keymap::Command, outline::Outline},
-    key_hints, live,
-    page::Page,
+use crate::{
+    event::Step,
+    ui::screen::{
+        Context, Overlay, PageId, Pages, StepStatus,
+        cluster::live,
+        frame::page::Page,
+        key_hints,
+        kit::{field::Field, keymap::Command, outline::Outline},
+    },
 };
-use crate::event::Step;
 
 /// The shared [`Context`], which this type dereferences to, and each page's own state.
 #[derive(Debug, Default)]

@@ -1,17 +1,19 @@
 //! Replays a run on the pages of the run itself. The screen keeps a position on a timeline; the
 //! front end reads the events from the log.
 
-pub mod nested;
+pub(crate) mod view;
 pub mod wizard;
 
 use std::time::Duration;
 
-use super::input::{key_hints::KeyHint, keymap::Command};
 use crate::{
     base::units::TimeStyle,
     logic::{record::Record, run_view::RunView},
     runtime::history::{chapters::Chapter, timeline::Timeline},
-    ui::screen::{Effect, Exit, Model, RunMode, follow_replay},
+    ui::screen::{
+        Effect, Exit, Model, RunMode, follow_replay, kit::keymap::Command,
+        model::key_hints::KeyHint, update::nested_replay as nested,
+    },
 };
 
 /// How far Left and Right seek.

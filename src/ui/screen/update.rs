@@ -3,6 +3,7 @@
 mod follow;
 mod keys;
 mod mouse;
+pub mod nested_replay;
 mod open;
 mod pager;
 mod paste;
@@ -14,19 +15,25 @@ use std::{ops::ControlFlow, time::Duration};
 use ratatui::layout::Rect;
 
 pub use self::follow::follow_replay;
-use super::{
-    Artifact, Context, Destination, Dialog, Effect, Exit, JobError, JobProgress, JobResult, Model,
-    Msg, Overlay, PageId, RunCommand,
-    answers::{access, certificates, etcd, nodes},
-    applications, backups, dialog, firewalls, fixes, folder,
-    input::{keymap::Command, outline::Control},
-    live, other_ca, pages, predictions, replay, status_line,
-    widgets::{layout, scroll::Scroll},
-};
 use crate::{
     event::{Looked, Step},
     logic::record::Detail,
     runtime::ssh::prompt::Prompt,
+    ui::screen::{
+        Artifact, Context, Destination, Dialog, Effect, Exit, JobError, JobProgress, JobResult,
+        Model, Msg, Overlay, PageId, RunCommand,
+        cluster::{
+            fixes,
+            live::{self, applications, backups, firewalls, folder},
+            pages::cluster,
+        },
+        frame::dialog,
+        kit::{keymap::Command, layout, outline::Control, scroll::Scroll},
+        lab::{exercise, other_ca, predictions},
+        model::status_line,
+        replay,
+        wizard::answers::{access, certificates, etcd, nodes},
+    },
 };
 
 /// Applies `msg` to the model, and returns the effects for the front end to perform.
@@ -121,7 +128,7 @@ fn recorded_view(model: &Model) -> Option<Looked> {
 }
 
 fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
-    let msg = match replay::nested::forward_to_parent(model, msg) {
+    let msg = match nested_replay::forward_to_parent(model, msg) {
         ControlFlow::Continue(msg) => msg,
         ControlFlow::Break(effects) => return effects,
     };
@@ -141,7 +148,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             }
             return replay::on_log_extended(model, timeline, chapters, running);
         }
-        Msg::ReplayLoaded(Ok(loaded)) => replay::nested::open(model, *loaded),
+        Msg::ReplayLoaded(Ok(loaded)) => nested_replay::open(model, *loaded),
         Msg::ReplayLoaded(Err(error)) => model.notice = Some(format!("Cannot show it: {error}.")),
 
         Msg::Progress(progress) => return on_job_progress(model, progress),
@@ -247,10 +254,10 @@ fn on_job_done(model: &mut Model, result: JobResult) -> Vec<Effect> {
         JobResult::Observed(output) => {
             return predictions::on_script_ended(cx, &output).into_iter().collect();
         }
-        JobResult::Exercise(report) => return live::exercise::on_report(cx, report),
+        JobResult::Exercise(report) => return exercise::on_report(cx, report),
         JobResult::OtherCaFound(offer) => other_ca::on_found(cx, offer),
         JobResult::CertificatesAdopted(result) => return other_ca::on_adopted(cx, result),
-        JobResult::ReportWritten(result) => pages::cluster::on_report_written(cx, result),
+        JobResult::ReportWritten(result) => cluster::on_report_written(cx, result),
 
         // The wizard.
         JobResult::LoginFinished { address, login } => {
@@ -291,10 +298,10 @@ fn on_artifact_saved(
 ) -> Vec<Effect> {
     match artifact {
         Artifact::Plan { .. } => pages.review.on_saved(cx, result),
-        Artifact::Certificates => pages::cluster::on_renewed(cx, result),
+        Artifact::Certificates => cluster::on_renewed(cx, result),
         Artifact::Files(files) => fixes::on_files_written(cx, *files, result),
         Artifact::Bundle => {
-            pages::cluster::failure::on_bundle_saved(cx, result);
+            cluster::failure::on_bundle_saved(cx, result);
             Vec::new()
         }
     }

@@ -3,18 +3,36 @@
 //! Drawing changes no state, except that it records the scroll limit and the mouse targets. Symbols
 //! and colors only repeat what the text conveys.
 
+mod dialog;
+pub mod exit_summary;
+pub(crate) mod header;
+mod headline;
+mod help;
+mod hints;
+pub(crate) mod question;
+pub(crate) mod sidebar;
+
 use ratatui::{Frame, buffer::Buffer, layout::Rect};
 
-use super::{
-    Model, Overlay, PageId, live, pages,
-    widgets::{
-        ascii, dialog, diffs, draft, frame, header, headline, help, hints, journal,
+use crate::ui::screen::{
+    Model, Overlay, PageId,
+    cluster::{
+        live,
+        pages::{cluster, connect},
+        widgets::journal,
+    },
+    frame::buttons as menu,
+    kit::{
+        ascii,
         layout::{self, Extras, Parts},
-        log, member_table, menu, panel, replay,
+        panel,
         row_writer::RowWriter,
-        script, sidebar,
         theme::Theme,
     },
+    lab::pages::by_hand,
+    replay::view as replay,
+    run::widgets::{diffs, log, member_table, script},
+    wizard::pages::etcd::file as draft,
 };
 
 /// In a narrower replay, a page that fills the window keeps all of it, and the bar has the chapters.
@@ -149,7 +167,7 @@ fn draw_body(
             panel::remove_sides(parts.body, buf);
         }
     } else if let Some(question) = model.current_page().question(model) {
-        frame::draw(model, &question, theme, parts, buf);
+        question::draw(model, &question, theme, parts, buf);
     } else {
         let body = headline::draw(model, theme, parts.body, buf);
         model.current_page().draw(model, theme, &Parts { body, ..*parts }, buf);
@@ -173,13 +191,13 @@ fn draw_overlay(model: &Model, overlay: Overlay, theme: &Theme, writer: RowWrite
         Overlay::Diffs if model.page == PageId::Etcd => draft::draw(model, theme, writer),
         Overlay::Diffs => diffs::draw(model, theme, writer),
         Overlay::Checks => {
-            pages::by_hand::view::draw_checks(&model.pages.by_hand, model, theme, writer);
+            by_hand::view::draw_checks(&model.pages.by_hand, model, theme, writer);
         }
         Overlay::Script => script::draw(model, theme, writer),
         Overlay::Connection => {
-            pages::connect::view::draw_result(&model.pages.connect, model, theme, writer);
+            connect::view::draw_result(&model.pages.connect, model, theme, writer);
         }
-        Overlay::Vitals => pages::cluster::vital_signs::draw(model, theme, writer),
+        Overlay::Vitals => cluster::vital_signs::draw(model, theme, writer),
         Overlay::Table => member_table::draw(model, theme, writer),
     }
 }

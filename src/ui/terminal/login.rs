@@ -16,7 +16,7 @@ use crate::{
     },
     ui::screen::{
         JobProgress, JobResult, LoginRequest,
-        answers::nodes::{LoginResult, LoginStage},
+        wizard::answers::nodes::{LoginResult, LoginStage},
     },
 };
 

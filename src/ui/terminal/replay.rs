@@ -17,7 +17,8 @@ use crate::{
     },
     ui::screen::{
         Exit, JobError, Model, Msg,
-        replay::{self, SeekResult, State, StateUpdate, nested::LoadedReplay},
+        replay::{self, SeekResult, State, StateUpdate},
+        update::nested_replay::LoadedReplay,
         view,
     },
 };

@@ -13,7 +13,7 @@ use crate::{
         host_keys::KnownHosts,
         ssh_config::{Settings, expand_tilde},
     },
-    ui::screen::answers::nodes::SshRoute,
+    ui::screen::wizard::answers::nodes::SshRoute,
 };
 
 const SSH_PORT: u16 = 22;

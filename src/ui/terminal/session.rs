@@ -18,7 +18,7 @@ use super::{
 };
 use crate::ui::{
     plain::wrap::wrap,
-    screen::{Exit, Model, Msg, pages::commands},
+    screen::{Exit, Model, Msg, cluster::pages::commands},
 };
 
 /// Bounded, so that a node flooding its log is slowed down instead of filling the memory.

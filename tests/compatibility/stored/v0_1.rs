@@ -11,7 +11,7 @@ use quorate::{
     cluster::{Cluster, Identity, Login, Member, TlsPaths, file},
     event::{Ended, Intent, StepOutcome, TaskOutcome, state::TaskState, table},
     pki::{Pairs, issue_for},
-    ui::screen::{Model, PageId, answers::draft::Draft},
+    ui::screen::{Model, PageId, wizard::answers::draft::Draft},
 };
 use tempfile::TempDir;
 

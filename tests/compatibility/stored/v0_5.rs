@@ -17,7 +17,7 @@ use quorate::{
     event::Ended,
     logic::machine_list::Machine,
     runtime::history::{cluster_lock, connections},
-    ui::screen::{PageId, answers::nodes::Row},
+    ui::screen::{PageId, wizard::answers::nodes::Row},
 };
 
 use super::{

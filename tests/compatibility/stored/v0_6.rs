@@ -17,7 +17,7 @@ use quorate::{
         survey::Facts,
     },
     runtime::history::{cluster_lock, connections},
-    ui::screen::{PageId, answers::etcd},
+    ui::screen::{PageId, wizard::answers::etcd},
 };
 
 use super::{

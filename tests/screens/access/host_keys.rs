@@ -2,7 +2,7 @@
 
 use quorate::{
     runtime::ssh::prompt::HostKeyStatus,
-    ui::screen::{Choice, Model, Msg, PageId, answers::nodes::LoginStage, update},
+    ui::screen::{Choice, Model, Msg, PageId, update, wizard::answers::nodes::LoginStage},
 };
 
 use super::{

@@ -3,13 +3,12 @@
 use quorate::{
     runtime::ssh::prompt::Prompt,
     ui::screen::{
-        Context, Effect, Model, Msg, PageId,
-        answers::{
+        Context, Effect, Model, Msg, PageId, update,
+        wizard::answers::{
             draft::Draft,
             etcd,
             nodes::{LoginResult, LoginStage, SshRoute},
         },
-        update,
     },
 };
 

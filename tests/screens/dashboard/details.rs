@@ -14,7 +14,7 @@ use quorate::{
         steps::backup::status::{BackupStatus, NodeSchedule},
         survey::records::TimerState,
     },
-    ui::screen::{Effect, Job, JobResult, PageId, RunMode, backups::BackupReport},
+    ui::screen::{Effect, Job, JobResult, PageId, RunMode, cluster::live::backups::BackupReport},
 };
 
 use super::{

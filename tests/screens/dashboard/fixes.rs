@@ -10,8 +10,8 @@ use quorate::{
         steps::Operation,
     },
     ui::screen::{
-        Artifact, CertificateFiles, Effect, Exit, Job, JobError, JobResult, RunMode, fixes,
-        live::repair_options::RepairOptions, pages::cluster::ClusterAction,
+        Artifact, CertificateFiles, Effect, Exit, Job, JobError, JobResult, RunMode,
+        cluster::{fixes, live::repair_options::RepairOptions, pages::cluster::ClusterAction},
     },
 };
 

@@ -5,7 +5,10 @@ use quorate::{
     logic::steps::backup::status::{BackupEntry, BackupStatus},
     ui::{
         export::svg,
-        screen::{JobResult, backups::BackupReport, pages::cluster::ClusterAction},
+        screen::{
+            JobResult,
+            cluster::{live::backups::BackupReport, pages::cluster::ClusterAction},
+        },
     },
 };
 

@@ -6,8 +6,10 @@ use quorate::{
     logic::spec::Application,
     ui::screen::{
         Effect, Exit, JobResult, Msg, PageId, RunMode,
-        live::repair_options::RepairOptions,
-        pages::cluster::{ClusterAction, choices},
+        cluster::{
+            live::repair_options::RepairOptions,
+            pages::cluster::{ClusterAction, choices},
+        },
         update,
     },
 };

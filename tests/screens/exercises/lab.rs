@@ -19,11 +19,11 @@ use quorate::{
         screen::{
             Capabilities, Context, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand,
             RunMode,
-            live::{
-                self, Attempt,
-                exercise::{ExerciseJob, ExerciseReport},
+            cluster::{
+                live::{self, Attempt},
+                pages::cluster::{ClusterAction, choices},
             },
-            pages::cluster::{ClusterAction, choices},
+            lab::exercise::{ExerciseJob, ExerciseReport},
             update,
         },
     },

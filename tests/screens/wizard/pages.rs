@@ -10,9 +10,8 @@ use quorate::{
         ssh::connect::{AuthMethod, RootAccess},
     },
     ui::screen::{
-        Context, Effect, Job, JobError, JobProgress, JobResult, Model, Msg, PageId,
-        answers::nodes::{LoginResult, LoginStage},
-        update,
+        Context, Effect, Job, JobError, JobProgress, JobResult, Model, Msg, PageId, update,
+        wizard::answers::nodes::{LoginResult, LoginStage},
     },
 };
 

@@ -13,7 +13,7 @@ use crate::{
         findings::{FindingId, Key},
         status::{MemberStatus, Status},
     },
-    ui::{plain::lines::Paint, screen::widgets::text::bytes_of},
+    ui::{plain::lines::Paint, screen::kit::text::bytes_of},
 };
 
 /// The first line. Its mark matches the exit code.

@@ -1,12 +1,14 @@
 //! The report's section on the IDs, which ties a report to its cluster.
 
-use super::super::markdown::{row, table_header};
 use crate::{
     cluster::{Address, MemberId, MemberName},
     event::RunStarted,
     logic::run_view::RunView,
     runtime::history::runs::Run,
-    ui::screen::widgets::member_table,
+    ui::{
+        export::markdown::{row, table_header},
+        screen::run::widgets::member_table,
+    },
 };
 
 /// Lists the IDs with their inputs, so that a reader can recompute them. Leaves its last line open.

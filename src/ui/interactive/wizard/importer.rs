@@ -19,7 +19,7 @@ use crate::{
     },
     ui::screen::{
         JobError,
-        importing::{ImportJob, ImportReport},
+        wizard::pages::import::job::{ImportJob, ImportReport},
     },
 };
 

@@ -6,7 +6,7 @@ use std::mem::take;
 
 use crate::ui::screen::{
     Exit, Model, PageId,
-    pages::{changes::Changes, cluster::ClusterControl, edit::Edit},
+    cluster::pages::{changes::Changes, cluster::ClusterControl, edit::Edit},
 };
 
 /// The page that asked for a plan, with the user's answers.

@@ -15,7 +15,7 @@ use crate::{
     runtime::ssh::connect::{AuthMethod, RootAccess},
     ui::screen::{
         Context, PageId,
-        answers::{
+        wizard::answers::{
             draft::Draft,
             etcd::{self, SurveyState},
             nodes::{LoginResult, SavedRow, SshRoute},

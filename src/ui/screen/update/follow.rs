@@ -3,7 +3,9 @@
 use crate::{
     event::{Looked, Step},
     logic::{record::shell::ShellPurpose, run_view::RunView},
-    ui::screen::{Capabilities, Model, Page, PageId, live, pages::by_hand::ByHand, replay},
+    ui::screen::{
+        Capabilities, Model, Page, PageId, cluster::live, lab::pages::by_hand::ByHand, replay,
+    },
 };
 
 /// Restores the page and node that were shown during the run, as far as the log records them.

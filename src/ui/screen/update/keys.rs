@@ -5,15 +5,16 @@ use tui_input::InputRequest;
 
 use super::{on_command, pager, words};
 use crate::ui::screen::{
-    Effect, Exit, Model, RunCommand, dialog,
-    input::{
+    Effect, Exit, Model, RunCommand,
+    frame::dialog,
+    kit::{
         field::{edit_for, typed_char},
         keymap::{Command, command_for, is_kept_from_shell, is_shell_prefix},
         outline::Control,
         word::Word,
     },
-    navigation::wizard,
-    status_line,
+    model::status_line,
+    wizard::order as wizard,
 };
 
 pub(super) fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {

@@ -8,9 +8,9 @@ use ratatui::layout::Position;
 use super::{keys, pager};
 use crate::ui::screen::{
     Effect, Model,
-    input::{
+    frame::mouse::Target,
+    kit::{
         keymap::{Command, key_of},
-        mouse::Target,
         outline::Control,
         word::Word,
     },

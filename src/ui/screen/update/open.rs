@@ -3,10 +3,13 @@
 use crate::{
     event::Step,
     ui::screen::{
-        Destination, Effect, Model, PageId, folder,
-        navigation::wizard,
-        pages::{cluster::needs_repair_shell, commands::Commands},
-        widgets::scroll::Scroll,
+        Destination, Effect, Model, PageId,
+        cluster::{
+            live::folder,
+            pages::{cluster::needs_repair_shell, commands::Commands},
+        },
+        kit::scroll::Scroll,
+        wizard::order as wizard,
     },
 };
 

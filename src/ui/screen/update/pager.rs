@@ -6,11 +6,11 @@ use crate::{
     event::Step,
     ui::screen::{
         Model, Overlay,
-        input::{
+        kit::{
             field::{Field, typed_char},
             keymap::Command,
+            scroll::{Direction, Scroll},
         },
-        widgets::scroll::{Direction, Scroll},
     },
 };
 

@@ -5,7 +5,7 @@ use tui_input::InputRequest;
 use super::keys;
 use crate::{
     logic::machine_list,
-    ui::screen::{Effect, Model, PageId, dialog, input::word::Word},
+    ui::screen::{Effect, Model, PageId, frame::dialog, kit::word::Word},
 };
 
 pub(super) fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {

@@ -9,8 +9,9 @@ use crate::{
         run_view::cluster::ClusterHealth,
     },
     ui::screen::{
-        Destination, Effect, Exit, Model, OpenedFrom, PageId, RunCommand, live::exercise,
-        predictions, widgets::exit_summary,
+        Destination, Effect, Exit, Model, OpenedFrom, PageId, RunCommand,
+        lab::{exercise, predictions},
+        view::exit_summary,
     },
 };
 

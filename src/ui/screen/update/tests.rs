@@ -16,7 +16,7 @@ use crate::{
     },
     runtime::ssh::prompt::{Prompt, Reply},
     ui::screen::{
-        Capabilities, Context, RunMode, input::keymap::key_of, key_hints, widgets::exit_summary,
+        Capabilities, Context, RunMode, key_hints, kit::keymap::key_of, view::exit_summary,
     },
 };
 

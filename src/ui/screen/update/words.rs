@@ -6,13 +6,13 @@ use std::{mem::take, time::Duration};
 use super::{keys, on_command, pager, paste};
 use crate::ui::screen::{
     Effect, Model, PageId,
-    input::{
+    kit::{
         keymap::{Command, command_for_char},
         outline::{Control, Outline},
         word::Word,
     },
-    navigation::wizard,
-    status_line,
+    model::status_line,
+    wizard::order as wizard,
 };
 
 /// How long a letter such as `q` waits for a second character, where users expect a field.

@@ -1,0 +1,155 @@
+//! Carries out a fix. None changes a machine before the user has confirmed a plan or a dialog.
+
+use std::path::Path;
+
+use super::{find, shows_failed_change};
+use crate::{
+    logic::{
+        findings::{FindingId, Fix, FixKind},
+        steps::{Consents, Operation, Request},
+    },
+    ui::screen::{
+        Artifact, CertificateFiles, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
+        JobError, PageId,
+        cluster::operations::{self, COMPACT},
+    },
+};
+
+/// Does nothing if the fix is no longer offered.
+pub(crate) fn start(cx: &mut Context, kind: FixKind) -> Vec<Effect> {
+    let Some(offer) = find(cx, kind) else { return Vec::new() };
+    let open = |page| vec![Effect::Open(Destination::Page(page))];
+    let save = |artifact| vec![Effect::Job(Job::SaveArtifact(artifact))];
+
+    let is_advised = offer.is_advised();
+    match offer.fix {
+        Fix::Up => vec![Effect::Exit(Exit::Repair)],
+        Fix::AcceptHostKeys => vec![Effect::Exit(Exit::Check)],
+        Fix::Compact => cx.start(COMPACT),
+        Fix::Replace { node } if is_advised => cx.start(Operation::Replace(node)),
+        Fix::Replace { node } => operations::start(cx, Operation::Replace(node)),
+        Fix::Restart => cx.start(Operation::Restart { before_ms: cx.timestamp().as_millisecond() }),
+        Fix::Keep(keep) => cx.start(keep),
+        Fix::EnableTls => cx.start(on_same_cluster(cx, Operation::EnableTls)),
+        Fix::Recover => cx.start(on_same_cluster(cx, Operation::Recover)),
+
+        Fix::TakeOver { nodes } | Fix::MoveAside { nodes } | Fix::StartOver { nodes, .. } => {
+            consent(cx, |consents| consents.move_aside.extend(nodes))
+        }
+        Fix::Adopt { cluster } => consent(cx, |consents| consents.adopt = Some(cluster)),
+        Fix::AcceptOlderFile => consent(cx, |consents| consents.accept_older_file = true),
+        Fix::RestoreWithout { gone, .. } => consent(cx, |consents| consents.gone = gone),
+        Fix::RecoverWithout { gone } => {
+            let consents = Consents { gone, ..open_request(cx).consents };
+            cx.start(Request { operation: Operation::Recover, consents })
+        }
+        Fix::Remove { member } => {
+            let mut request = open_request(cx);
+            if request.operation.replaced().is_none() {
+                request.operation = Operation::Apply;
+            }
+            request.consents.remove.push(member);
+            cx.start(request)
+        }
+
+        Fix::Restore | Fix::Backup => open(PageId::Backups),
+        Fix::Connect => open(PageId::Connect),
+
+        Fix::Renew => save(Artifact::Certificates),
+        Fix::RootUser => save(Artifact::Files(CertificateFiles::RootUser)),
+        Fix::CopyRootUser => save(Artifact::Files(CertificateFiles::RootUserOfNodes)),
+        Fix::IssueCertificates => save(Artifact::Files(CertificateFiles::Missing)),
+        Fix::RequestCertificates => save(Artifact::Files(CertificateFiles::Requests)),
+
+        Fix::NewCa => ask(cx, Dialog::Choose { kind: DialogKind::NewCa, selected: 0 }),
+        Fix::Reset => {
+            let name = cx.run.started.as_ref().map(|run| run.cluster.to_string());
+            ask(cx, Dialog::undo_all(name.unwrap_or_default()))
+        }
+    }
+}
+
+/// Whether [`start`] issues certificates or keys, with no question first.
+pub(crate) fn writes_files(kind: FixKind) -> bool {
+    use FixKind::{CopyRootUser, IssueCertificates, Renew, RequestCertificates, RootUser};
+    matches!(kind, Renew | RootUser | CopyRootUser | IssueCertificates | RequestCertificates)
+}
+
+/// Continues a fix whose first step was to write files on this computer.
+pub(crate) fn on_files_written(
+    cx: &mut Context,
+    files: CertificateFiles,
+    result: Result<String, JobError>,
+) -> Vec<Effect> {
+    let path = match result {
+        Ok(path) => path,
+        Err(error) => {
+            return ask(cx, Dialog::Choose { kind: DialogKind::NotSaved(error), selected: 0 });
+        }
+    };
+
+    let has_failed_change = shows_failed_change(cx);
+    let exit = match files {
+        CertificateFiles::Requests => {
+            cx.notice = Some(format!("Requests saved: {}", cx.path(Path::new(&path))));
+            return Vec::new();
+        }
+        // Applications may need the new CA before the members get it, and a check finds that out.
+        CertificateFiles::NewCa if !has_failed_change || cx.run.was_running => Exit::Check,
+        CertificateFiles::RootUserOfNodes | CertificateFiles::Missing if has_failed_change => {
+            Exit::Requested
+        }
+        CertificateFiles::RootUserOfNodes => Exit::Check,
+        CertificateFiles::RootUser => after_new_certificates(cx),
+        // Only `up` changes the CA on the nodes.
+        _ if has_failed_change && cx.request.operation == Operation::Apply => Exit::Requested,
+        _ => Exit::Repair,
+    };
+    vec![Effect::Exit(exit)]
+}
+
+/// Continues the operation that needed the certificates, if it installs them. Otherwise, `up` does.
+pub(crate) fn after_new_certificates(cx: &Context) -> Exit {
+    let continues = match cx.request.operation {
+        Operation::Apply | Operation::Replace(_) | Operation::Restart { .. } => true,
+        // These must not run twice.
+        Operation::Recover | Operation::Restore(_) | Operation::EnableTls => !cx.run.went,
+        Operation::Defragment(_) | Operation::Reset { .. } => false,
+    };
+    if continues && shows_failed_change(cx) { Exit::Requested } else { Exit::Repair }
+}
+
+fn ask(cx: &mut Context, dialog: Dialog) -> Vec<Effect> {
+    cx.dialogs.push_front(dialog);
+    Vec::new()
+}
+
+/// The request that has failed, or else a plain `up`. A finished restore must never run again.
+fn open_request(cx: &Context) -> Request {
+    if !shows_failed_change(cx) {
+        return Request::default();
+    }
+    let mut request = Request::clone(&cx.request);
+    // That finding names every member whose data differs, and the others' data must stay.
+    if cx.run.findings.iter().any(|finding| finding.id == FindingId::DataDiffers) {
+        request.consents.move_aside.clear();
+    }
+    request
+}
+
+/// Starts the open request with one more consent, or `up` if its operation takes none.
+fn consent(cx: &mut Context, add: impl FnOnce(&mut Consents)) -> Vec<Effect> {
+    let mut request = open_request(cx);
+    if !request.operation.takes_consents() {
+        request.operation = Operation::Apply;
+    }
+    add(&mut request.consents);
+    cx.start(request)
+}
+
+/// Another operation, with the `--adopt` that this run had.
+fn on_same_cluster(cx: &Context, operation: Operation) -> Request {
+    let mut request = Request::from(operation);
+    request.consents.adopt = cx.request.consents.adopt;
+    request
+}

@@ -1,0 +1,114 @@
+//! The connected applications, as the Cluster page shows them.
+
+use std::time::Duration;
+
+use super::findings::StatusFindings;
+use crate::{
+    logic::{
+        connect::{Client, client_status::ClientStatus},
+        findings::Diagnosis,
+    },
+    ui::screen::{Context, Effect, Job, PageId, cluster::live},
+};
+
+/// How often the applications are checked again: `quorate connect` in another terminal can change
+/// their files at any time.
+const CHECK_INTERVAL: Duration = Duration::from_secs(30);
+
+#[derive(Clone, Debug, Default)]
+pub struct State {
+    /// `None` until the first check has ended, and if `cluster.clients` cannot be read.
+    statuses: Option<Vec<ClientStatus>>,
+    checked_at: Option<Duration>,
+    /// An application has got new files since the last check of the status.
+    has_connected: bool,
+}
+
+/// Starts a check whenever the Cluster page opens, and then from time to time.
+pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
+    let can_check = cx.capabilities.save && cx.capabilities.refresh && cx.replay.is_none();
+    if !can_check || cx.page != PageId::Cluster {
+        cx.applications.checked_at = None;
+        return Vec::new();
+    }
+    if cx.applications.checked_at.is_some_and(|last| cx.now < last + CHECK_INTERVAL) {
+        return Vec::new();
+    }
+
+    cx.applications.checked_at = Some(cx.now);
+    let mut effects = vec![Effect::Job(Job::CheckApplications)];
+    if live::is_visible(cx) && !live::is_cut_off(cx) {
+        effects.push(Effect::Job(Job::CheckStatus));
+    }
+    effects
+}
+
+pub(crate) fn on_checked(cx: &mut Context, statuses: Option<Vec<ClientStatus>>) {
+    cx.applications.statuses = statuses;
+}
+
+/// A check that has reached no member must not replace what is known.
+pub(crate) fn on_status_checked(cx: &mut Context, mut found: StatusFindings) {
+    let known_end = cx.status_findings.as_ref().and_then(|known| known.certificate_end_unix);
+    found.certificate_end_unix = found.certificate_end_unix.or(known_end);
+    cx.status_findings = Some(found);
+    cx.applications.has_connected = false;
+}
+
+/// The findings from before a change in the cluster's health are outdated.
+pub(crate) fn on_health_changed(cx: &mut Context) {
+    cx.applications.checked_at = None;
+    cx.status_findings = None;
+}
+
+/// The last check is outdated for a client that has received new files since.
+pub(crate) fn on_connected(cx: &mut Context, client: &Client) {
+    if let Some(statuses) = &mut cx.applications.statuses {
+        statuses.retain(|status| status.client != *client);
+    }
+    cx.applications.has_connected = true;
+}
+
+pub(crate) fn has_connected(cx: &Context) -> bool {
+    cx.applications.has_connected
+}
+
+pub(crate) fn statuses(cx: &Context) -> &[ClientStatus] {
+    cx.applications.statuses.as_deref().unwrap_or_default()
+}
+
+/// Whether the members use the CAs that the cluster file names. A poll connects with those CAs, so
+/// an answer proves it, unless it took the node's own files. Before the first poll, a successful run does.
+pub(crate) fn has_file_cas(cx: &Context) -> bool {
+    match &cx.run.status {
+        Some(_) if live::is_cut_off(cx) => cx.succeeded(),
+        Some((_, status)) => {
+            let answers = status.members.iter().filter(|member| member.response.is_ok());
+            answers.count() > status.with_other_ca().len()
+        }
+        None => cx.succeeded(),
+    }
+}
+
+/// The current problem of each application.
+pub(crate) fn detect(cx: &Context) -> impl Iterator<Item = Diagnosis> {
+    statuses(cx).iter().filter_map(|status| status.finding(has_file_cas(cx)))
+}
+
+/// Whether [`detect`] is newer than the run's findings about applications.
+pub(crate) fn are_checked(cx: &Context) -> bool {
+    cx.applications.statuses.is_some()
+}
+
+/// The dialog that comes before any of the client's files is written.
+pub(crate) fn question(client: &Client, needs_key: bool) -> (&'static str, Vec<String>) {
+    let text = if needs_key {
+        format!(
+            "{client} gets its settings and a private key, unless its key is still good. Anyone \
+             with that key can connect to the cluster."
+        )
+    } else {
+        format!("{client} gets its settings. It needs no private key.")
+    };
+    ("Connect this application?", vec![text])
+}

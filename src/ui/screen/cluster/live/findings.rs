@@ -1,0 +1,175 @@
+//! The findings that apply now: the run's own, or newer ones from a poll or a background check.
+
+use super::{Status, applications, backups, folder, health::shows_failure, repair_options};
+use crate::{
+    cluster::MemberName,
+    event::Finding,
+    logic::{
+        findings::{
+            Detected, Diagnosis, FindingId, Findings, Fix, Key, Occasion, Screen, Source, Tag,
+            decide,
+        },
+        run_view::RunView,
+    },
+    ui::screen::{Context, cluster::live},
+};
+
+/// Two rows of a panel, at 80 columns.
+const MAX_REMEDY_BYTES: usize = 130;
+const FIRST_POLLS_MS: u64 = 10_000;
+
+/// What `quorate status` would report now. It is checked along with the applications.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StatusFindings {
+    pub findings: Vec<Diagnosis>,
+    /// When the first of the certificates that the members serve expires.
+    pub certificate_end_unix: Option<i64>,
+}
+
+/// A finding with its typed source. An older log's finding cannot be worded again from that source.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DiagnosedFinding {
+    pub finding: Finding,
+    pub diagnosis: Diagnosis,
+}
+
+impl From<Diagnosis> for DiagnosedFinding {
+    fn from(diagnosis: Diagnosis) -> Self {
+        Self { finding: diagnosis.finding(), diagnosis }
+    }
+}
+
+/// A run's findings: causes first, then their consequences, then warnings.
+pub(crate) fn of_run(run: &RunView) -> Vec<DiagnosedFinding> {
+    let mut all: Vec<_> = run.findings.iter().map(|finding| for_page(run, finding)).collect();
+    all.sort_by_key(|DiagnosedFinding { diagnosis, .. }| {
+        (!diagnosis.is_blocker(), diagnosis.has_tag(Tag::Consequence))
+    });
+    all
+}
+
+/// One of the run's findings, as a page shows it.
+pub(crate) fn for_page(run: &RunView, finding: &Finding) -> DiagnosedFinding {
+    let mut found =
+        DiagnosedFinding { finding: finding.clone(), diagnosis: run.diagnosis(finding) };
+    if finding.remedy.len() > MAX_REMEDY_BYTES && !found.diagnosis.manual_steps().is_empty() {
+        found.finding.remedy =
+            found.diagnosis.remedy_without_steps("\"Show the commands\" has the steps.");
+    }
+    found
+}
+
+/// The first current fault that the user has to repair with commands.
+pub(crate) fn manual_repair(cx: &Context) -> Option<Diagnosis> {
+    if cx.live.hides_cause() {
+        return None;
+    }
+    // The first polls can start another check, during which the choice must not vanish.
+    let is_new = cx
+        .run
+        .status
+        .as_ref()
+        .zip(cx.run.judged_ms)
+        .is_some_and(|((ms, _), judged)| *ms < judged + FIRST_POLLS_MS);
+    let all = if is_new && repair_options::is_pending(cx) { of_run(&cx.run) } else { current(cx) };
+    let mut all = all.into_iter().map(|found| found.diagnosis);
+    all.find(|found| !found.manual_steps().is_empty() && !is_repaired(cx, found))
+}
+
+/// Whether the user's own repair has worked. Run again, one of its steps could remove a healthy member.
+fn is_repaired(cx: &Context, found: &Diagnosis) -> bool {
+    found.id() == FindingId::RepairFirst && live::recovered(cx)
+}
+
+pub(crate) fn current(cx: &Context) -> Vec<DiagnosedFinding> {
+    if shows_failure(cx) {
+        of_run(&cx.run)
+    } else if repair_options::has_fault(cx) {
+        let checked =
+            repair_options::current(cx).map(|options| options.findings).unwrap_or_default();
+        let departed = departed(cx, &checked);
+        let screen = Screen { departed: departed.as_deref(), ..Screen::default() };
+        worded(cx, &decide(as_detected(&checked), Occasion::Screen(screen)), &checked)
+    } else {
+        warnings(cx)
+    }
+}
+
+/// The current findings that keep an application out, now or soon.
+pub(crate) fn application_problems(cx: &Context) -> Vec<Finding> {
+    let all = current(cx).into_iter();
+    all.filter(|found| found.diagnosis.has_tag(Tag::AffectsApplications))
+        .map(|found| found.finding)
+        .collect()
+}
+
+/// Whether a change has not reached every node, and `up` finishes it.
+pub(crate) fn has_unapplied_change(cx: &Context) -> bool {
+    of_status(cx)
+        .iter()
+        .any(|found| found.has_tag(Tag::Rechecked) && found.fixes().contains(&Fix::Up))
+}
+
+/// Empty during an exercise, which changes the nodes on purpose.
+fn of_status(cx: &Context) -> &[Diagnosis] {
+    match &cx.status_findings {
+        Some(found) if cx.live.exercise.is_none() => &found.findings,
+        _ => &[],
+    }
+}
+
+/// What needs attention although all members are up.
+fn warnings(cx: &Context) -> Vec<DiagnosedFinding> {
+    let run = of_run(&cx.run);
+    let polled = live::status(cx).map(Status::findings);
+    let listed = backups::listing(cx).map(|(listing, _)| listing.warnings.clone());
+    let checked = [
+        applications::are_checked(cx).then_some(Source::Applications),
+        polled.is_some().then_some(Source::Poll),
+        cx.status_findings.is_some().then_some(Source::Status),
+    ];
+    let departed = departed(cx, &run);
+    let screen = Screen {
+        checked: &checked.into_iter().flatten().collect::<Vec<_>>(),
+        has_recovered: !cx.succeeded(),
+        is_repaired: live::recovered(cx),
+        has_connected: applications::has_connected(cx),
+        departed: departed.as_deref(),
+    };
+
+    let detected = [
+        Source::Applications.of(applications::detect(cx)),
+        as_detected(&run),
+        Source::Poll.of(polled.unwrap_or_default()),
+        Source::Status.of(of_status(cx).to_vec()),
+        Source::Backups.of(listed.unwrap_or_default()),
+    ];
+    let all = worded(cx, &decide(detected.concat(), Occasion::Screen(screen)), &run);
+    // The page has a place of its own for this note.
+    all.into_iter().filter(|found| !found.diagnosis.is(Key::OLDER_FOLDER)).collect()
+}
+
+fn as_detected(of_run: &[DiagnosedFinding]) -> Vec<Detected> {
+    let diagnoses = of_run.iter().map(|found| found.diagnosis.clone()).enumerate();
+    diagnoses.map(|(index, diagnosis)| Detected::new(Source::Run(index), diagnosis)).collect()
+}
+
+/// A run's findings keep the wording of its log.
+fn worded(cx: &Context, findings: &Findings, of_run: &[DiagnosedFinding]) -> Vec<DiagnosedFinding> {
+    let word = |(source, diagnosis): (Source, &Diagnosis)| match source {
+        Source::Run(index) => of_run[index].clone(),
+        Source::Applications => diagnosis.clone().into(),
+        _ => diagnosis.clone().for_cluster(&cx.cluster_arg()).into(),
+    };
+    findings.with_sources().map(word).collect()
+}
+
+/// If the folder is known to be older than the cluster: the nodes of `findings` that have left it.
+fn departed(cx: &Context, findings: &[DiagnosedFinding]) -> Option<Vec<MemberName>> {
+    let is_polled = live::status(cx).is_some();
+    if !folder::is_older(cx) || !is_polled && !cx.succeeded() {
+        return None;
+    }
+    let nodes = findings.iter().filter_map(|found| found.diagnosis.node.clone());
+    Some(nodes.filter(|node| is_polled && live::member(cx, node.as_str()).is_none()).collect())
+}

@@ -1,0 +1,112 @@
+//! Follows etcd's journal on the selected node, while the screen shows it.
+
+use std::time::Duration;
+
+use super::health::shows_failure;
+use crate::{
+    cluster::MemberName,
+    logic::survey::journal::JournalTail,
+    ui::screen::{Context, Effect, Job, JobError, Overlay, PageId},
+};
+
+/// The pause between two reads while the journal fills the page.
+const OVERLAY_INTERVAL: Duration = Duration::from_secs(1);
+/// The pause between two reads while the journal is one panel of the page.
+const PANEL_INTERVAL: Duration = Duration::from_secs(3);
+/// The pause after a failed login, which a server may count toward a ban.
+const RETRY_INTERVAL: Duration = Duration::from_mins(1);
+/// After an outage, reading resumes as soon as the member answers a poll.
+const QUICK_RETRIES: usize = 2;
+/// The smallest window with a journal panel, in rows.
+const MIN_ROWS_FOR_PANEL: u16 = 32;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct State {
+    node: Option<MemberName>,
+    /// `None` until the first read has ended.
+    tail: Option<Result<JournalTail, JobError>>,
+    read_at: Duration,
+    is_pending: bool,
+    /// How many reads have failed since the one that gave `tail`.
+    failures: usize,
+}
+
+/// Whether `l` shows etcd's journal on this page. Elsewhere, it shows quorate's output.
+pub fn is_available(cx: &Context) -> bool {
+    let is_about_etcd =
+        cx.page == PageId::Drill || (cx.page == PageId::Cluster && !shows_failure(cx));
+    is_about_etcd && cx.capabilities.refresh && cx.replay.is_none()
+}
+
+/// Whether a large window shows the journal in a panel. It does not while the user is searching for
+/// the cause of a fault, which the journal would reveal.
+pub fn has_panel(cx: &Context) -> bool {
+    cx.page == PageId::Drill && is_available(cx) && !cx.live.hides_cause()
+}
+
+/// The time until the next read, if one is scheduled.
+pub(super) fn time_until_read(cx: &Context) -> Option<Duration> {
+    let state = &cx.live.journal;
+    let node = &cx.selected()?.plan.name;
+    let interval = match cx.overlay {
+        Some(Overlay::Log) if is_available(cx) => OVERLAY_INTERVAL,
+        None if has_panel(cx) && cx.window.1 >= MIN_ROWS_FOR_PANEL => PANEL_INTERVAL,
+        _ => return None,
+    };
+    if state.node.as_ref() != Some(node) {
+        return Some(Duration::ZERO);
+    }
+
+    // New entries would move the lines that the user has scrolled to.
+    let is_scrolled = cx.overlay.is_some() && cx.scroll.is_scrolled() && state.tail.is_some();
+    let is_up = super::member(cx, node.as_str()).is_some_and(|member| member.response.is_ok());
+    let allowed = if is_up { QUICK_RETRIES } else { 0 };
+    let has_failed = matches!(state.tail, Some(Err(_))) || state.failures > allowed;
+    let interval = if has_failed { RETRY_INTERVAL } else { interval };
+    (!state.is_pending && !is_scrolled).then(|| (state.read_at + interval).saturating_sub(cx.now))
+}
+
+/// Starts a read if one is due.
+pub(super) fn tick(cx: &mut Context) -> Option<Effect> {
+    if !time_until_read(cx)?.is_zero() {
+        return None;
+    }
+
+    let node = cx.selected()?.plan.name.clone();
+    let state = &mut cx.live.journal;
+    if state.node.replace(node.clone()).as_ref() != Some(&node) {
+        state.tail = None;
+    }
+    state.is_pending = true;
+    let cursor = state.tail.iter().flatten().map(|tail| tail.cursor.clone()).collect();
+    Some(Effect::Job(Job::ReadJournal { node, cursor }))
+}
+
+pub(crate) fn on_read(
+    cx: &mut Context,
+    node: &MemberName,
+    tail: Result<Option<JournalTail>, JobError>,
+) {
+    let state = &mut cx.live.journal;
+    if state.node.as_ref() == Some(node) {
+        if tail.is_err() && matches!(state.tail, Some(Ok(_))) {
+            state.failures += 1;
+        } else {
+            state.failures = 0;
+            state.tail = tail.transpose().or(state.tail.take());
+        }
+        state.read_at = cx.now;
+        state.is_pending = false;
+    }
+}
+
+pub fn is_stale(cx: &Context) -> bool {
+    cx.live.journal.failures > 0
+}
+
+/// The selected node's journal; `None` until it has been read.
+pub fn tail(cx: &Context) -> Option<&Result<JournalTail, JobError>> {
+    let state = &cx.live.journal;
+    let node = &cx.selected()?.plan.name;
+    if state.node.as_ref() == Some(node) { state.tail.as_ref() } else { None }
+}

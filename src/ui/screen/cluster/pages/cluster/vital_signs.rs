@@ -1,0 +1,36 @@
+//! The overlay with the charts, and with everything else that the page has no room for.
+
+use ratatui::text::Span;
+
+use super::charts::{self, Chart};
+use crate::ui::screen::{
+    Context,
+    cluster::widgets::facts,
+    kit::{panel::Panel, row_writer::RowWriter, theme::Theme},
+    run::widgets::{history, member_table},
+};
+
+pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let mut writer = Panel::new("Vital signs").active(true).fill(theme, &mut writer, 0);
+    let width = writer.width();
+    let chart_rows = (writer.rows_left() / 10).max(2);
+
+    cx.scroll.draw(&mut writer, |writer| {
+        let span = format!("The last {} min", charts::minutes(cx, width));
+        writer.line(Span::styled(span, theme.strong));
+        Chart::Reads.draw(cx, theme, chart_rows, writer);
+        Chart::Writes.draw(cx, theme, chart_rows, writer);
+        Chart::Members.draw(cx, theme, 1, writer);
+
+        for (title, lines) in [
+            ("Members", member_table::live::readings(cx, theme, width)),
+            ("Details", facts::full_list(cx, theme, width)),
+            ("What happened", history::events::lines(cx, theme, width)),
+        ] {
+            writer.blank();
+            writer.line(Span::styled(title, theme.strong));
+            writer.lines(lines);
+        }
+    });
+    writer.overflow_hint(theme.more("PgDn"));
+}

@@ -1,0 +1,192 @@
+//! The steps of a repair by hand. The mouse belongs to the terminal here, so that it can select them.
+
+use std::cell::Cell;
+
+use ratatui::{
+    buffer::Buffer,
+    layout::Rect,
+    text::{Line, Span},
+};
+
+use crate::{
+    logic::findings::{Diagnosis, ManualStep},
+    ui::screen::{
+        Context, Destination, Effect, Exit, Model, Page, PageId, StepStatus,
+        cluster::live::findings,
+        frame::form::{Form, controls::Controls, focus::Focus},
+        kit::{
+            keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+        },
+        model::key_hints::KeyHint,
+        view::sidebar,
+    },
+};
+
+#[derive(Debug, Default)]
+pub struct Commands {
+    fault: Option<Diagnosis>,
+    steps: Vec<ManualStep>,
+    selected: usize,
+    /// Set until a frame has scrolled to the selected step.
+    has_moved: Cell<bool>,
+    origin: PageId,
+    focus: Focus<()>,
+}
+
+impl Commands {
+    pub fn new(fault: Diagnosis, origin: PageId) -> Self {
+        let fault = fault.repair.clone().map_or(fault, |repair| *repair);
+        Self { steps: fault.manual_steps(), fault: Some(fault), origin, ..Self::default() }
+    }
+
+    fn go_back(&self) -> Effect {
+        Effect::Open(Destination::BackTo { page: self.origin, step: None })
+    }
+}
+
+/// The commands that stay in the terminal after the screen has closed.
+pub fn rows_on_exit(model: &Model) -> Vec<String> {
+    let page = &model.pages.commands;
+    let of_import =
+        page.origin == PageId::Import && matches!(model.page, PageId::Commands | PageId::Import);
+    let steps = match findings::manual_repair(model) {
+        Some(fault) => fault.manual_steps(),
+        None if of_import => page.steps.clone(),
+        None => Vec::new(),
+    };
+
+    let width = model.columns().into();
+    let parts = [ManualStep::plain_rows(&steps, width), model.pages.connect.rows_on_exit(width)];
+    let parts = parts.into_iter().filter(|rows| !rows.is_empty());
+    parts.flat_map(|rows| std::iter::once(String::new()).chain(rows)).collect()
+}
+
+fn step_lines(
+    index: usize,
+    step: &ManualStep,
+    is_selected: bool,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let (pointer, place_style, purpose_style) = if is_selected {
+        ('▸', theme.accent, theme.strong)
+    } else {
+        (' ', theme.strong, theme.plain)
+    };
+    let [caution, heading, commands] = step.rows(index, pointer, width);
+    let heading = heading.into_iter().map(|mut row| {
+        let purpose = row.split_off(row.find(": ").map_or(0, |colon| colon + 1));
+        Line::from(vec![Span::styled(row, place_style), Span::styled(purpose, purpose_style)])
+    });
+    caution
+        .into_iter()
+        .map(Line::from)
+        .chain(heading)
+        .chain(commands.into_iter().map(Line::from))
+        .collect()
+}
+
+impl Form for Commands {
+    type Id = ();
+
+    fn controls(&self, _: &Context) -> Controls<()> {
+        Controls::new().button((), "Check again").back().picker(self.steps.len(), self.selected)
+    }
+
+    fn activate(&mut self, cx: &mut Context, (): &()) -> Vec<Effect> {
+        match self.origin {
+            PageId::Import => vec![Effect::Open(Destination::ImportAgain)],
+            _ if cx.succeeded() => vec![Effect::Exit(Exit::Check)],
+            _ => vec![Effect::Exit(Exit::Rerun)],
+        }
+    }
+
+    fn on_pick(&mut self, cx: &mut Context, index: usize) {
+        if index == self.selected && index > 0 {
+            // The last step can be taller than the window.
+            cx.scroll.scroll_away(1);
+        } else {
+            self.selected = index;
+            self.has_moved.set(true);
+        }
+    }
+
+    fn focus(&self) -> &Focus<()> {
+        &self.focus
+    }
+}
+
+impl Page for Commands {
+    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+        vec![
+            KeyHint::new(&[Command::Enter], "check"),
+            KeyHint::arrows_up_down("step"),
+            KeyHint::copy(),
+            KeyHint::new(&[Command::PageUp, Command::PageDown, Command::Why], ""),
+            KeyHint::new(&[Command::Back], "back"),
+            KeyHint::new(&[Command::Quit], "close"),
+        ]
+    }
+
+    fn status_line(&self, _: &Context) -> String {
+        "Select text with the mouse. The commands also stay here after you quit.".to_owned()
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match (command, self.steps.get(self.selected)) {
+            (Command::TypeCommand, Some(step)) => return cx.copy(&step.commands),
+            (Command::PageUp, _) => cx.scroll.scroll_back(cx.scroll.page_rows()),
+            (Command::PageDown, _) => cx.scroll.scroll_away(cx.scroll.page_rows()),
+            (Command::Back | Command::Quit, _) => return vec![self.go_back()],
+            (Command::Interrupt, _) => return vec![Effect::Exit(Exit::Quit)],
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn headline(&self, _: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+        const MEANING: &str = " These commands repair that.";
+        let Some(fault) = &self.fault else { return Vec::new() };
+        let leads = std::iter::once(theme.error()).chain(std::iter::repeat(" ".into()));
+        let rows = text::wrap(&fault.finding().says, width.saturating_sub(1), " ", " ");
+        let mut lines: Vec<Line<'_>> = leads
+            .zip(rows)
+            .map(|(lead, row)| vec![lead, Span::styled(row, theme.strong)].into())
+            .collect();
+        if let Some(last) = lines.last_mut().filter(|last| last.width() + MEANING.len() <= width) {
+            last.push_span(MEANING);
+        }
+        lines
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        let area = Panel::default().draw_open(theme, parts.body, buf);
+        let mut writer = RowWriter::new(Rect { width: area.width.saturating_sub(1), ..area }, buf);
+
+        let mut lines = Vec::new();
+        for (index, step) in self.steps.iter().enumerate() {
+            lines.extend((index > 0).then(Line::default));
+            if index == self.selected && self.has_moved.take() {
+                cx.scroll.jump_to(lines.len());
+            }
+            lines.extend(step_lines(index, step, index == self.selected, theme, writer.width()));
+        }
+        cx.scroll.draw(&mut writer, |writer| writer.lines(lines.iter().cloned()));
+        writer.overflow_hint(theme.more("PgDn"));
+    }
+
+    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        sidebar::paragraphs(
+            writer,
+            self.fault.as_ref().map(|fault| fault.finding().cause).as_slice(),
+        );
+    }
+
+    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+        Vec::new()
+    }
+
+    fn fills_window(&self, _: &Context) -> bool {
+        true
+    }
+}

@@ -1,0 +1,343 @@
+//! Connects an application: the choice, an optional name, and the result.
+
+mod offer;
+pub(crate) mod view;
+
+use ratatui::buffer::Buffer;
+
+use self::offer::Offer;
+use crate::{
+    logic::{
+        connect::{
+            Client, Connection, outcome::Outcome, profile::Api, settings::split_at_commands,
+        },
+        findings::{FixKind, ManualStep},
+        spec::Application,
+    },
+    ui::screen::{
+        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError, Overlay,
+        Page, PageId,
+        cluster::{fixes, live::applications},
+        frame::form::{Form, controls::Controls, focus::Focus},
+        kit::{
+            field::Field, keymap::Command, layout::Parts, row_writer::RowWriter, text, theme::Theme,
+        },
+        model::key_hints::KeyHint,
+        run::kubernetes,
+        view::{question::Question, sidebar},
+    },
+};
+
+#[derive(Debug, Default)]
+pub struct Connect {
+    /// The applications that are already connected, which means that their files were written.
+    connections: Vec<Connection>,
+    focus: Focus<Control>,
+    /// A finding advised new files for an application when the page was opened.
+    is_repair: bool,
+    /// The page asks for a name, to connect another application of this kind.
+    naming: Option<Application>,
+    name: Field,
+    /// The client that the front end is connecting.
+    busy_with: Option<Client>,
+    /// The last client, and its result.
+    result: Option<(Client, Result<Box<Outcome>, JobError>)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Control {
+    Client(Client),
+    Name,
+    Connect,
+    AddAnother,
+}
+
+/// The client whose files are wrong, or else expire first.
+fn most_urgent(cx: &Context) -> Option<Client> {
+    let statuses = applications::statuses(cx);
+    let wrong = statuses.iter().find(|status| status.problem.is_some());
+    let expiring = statuses.iter().filter(|status| status.expires_unix.is_some());
+    Some(wrong.or_else(|| expiring.min_by_key(|status| status.expires_unix))?.client.clone())
+}
+
+fn needs_key(cx: &Context, client: &Client) -> bool {
+    client.api() != Api::Metrics || !offer::has_metrics_port(cx)
+}
+
+impl Connect {
+    /// The rows of the list: each kind of application, followed by its named instances.
+    fn clients(&self, cx: &Context) -> Vec<Client> {
+        let connected = self.connections.iter().map(|connection| &connection.client);
+        let checked = applications::statuses(cx).iter().map(|status| &status.client);
+        let tried = self.busy_with.iter().chain(self.result.iter().map(|(client, _)| client));
+        let named = connected.chain(checked).chain(tried).cloned();
+
+        let mut clients: Vec<_> = Application::all().map(Client::from).chain(named).collect();
+        clients.sort();
+        clients.dedup();
+        clients
+    }
+
+    /// The selected client, or the kind that is being named.
+    fn selected(&self, cx: &Context) -> Option<Client> {
+        match self.selected_entry(cx) {
+            Some(Control::Client(client)) => Some(client),
+            _ => self.naming.map(Client::from),
+        }
+    }
+
+    /// The change that the selected application may need first.
+    fn offer(&self, cx: &Context) -> Option<Offer> {
+        let application = match &self.result {
+            Some((client, _)) if cx.overlay == Some(Overlay::Connection) => client.kind,
+            _ => self.selected(cx)?.kind,
+        };
+        Offer::find(cx, application)
+    }
+
+    fn connection(&self, client: &Client) -> Option<&Connection> {
+        self.connections.iter().find(|connection| connection.client == *client)
+    }
+
+    fn list(&self, cx: &Context) -> Controls<Control> {
+        let mut controls = Controls::new();
+        for client in self.clients(cx) {
+            let title = client.to_string();
+            controls = controls.entry(Control::Client(client), title, "");
+        }
+
+        // A repair can open the page before the check has named its application.
+        if self.is_repair && !applications::are_checked(cx) && self.focus.get().is_none() {
+            controls = controls.stepwise();
+        }
+        let urgent = if self.is_repair { most_urgent(cx) } else { None };
+        match urgent.or(cx.used_for.map(Client::from)) {
+            Some(client) => controls.initial(Control::Client(client)),
+            None => controls,
+        }
+    }
+
+    pub(crate) fn on_listed(
+        &mut self,
+        cx: &mut Context,
+        result: Result<Vec<Connection>, JobError>,
+    ) {
+        match result {
+            Ok(connections) => self.connections = connections,
+            Err(error) => cx.notice = Some(format!("Cannot read {error}.")),
+        }
+    }
+
+    pub(crate) fn on_connected(
+        &mut self,
+        cx: &mut Context,
+        result: Result<Box<Outcome>, JobError>,
+    ) {
+        let Some(client) = self.busy_with.take() else { return };
+        if let Ok(outcome) = &result {
+            self.connections.retain(|connection| connection.client != client);
+            self.connections.push(outcome.connection.clone());
+        }
+        self.result = Some((client, result));
+        cx.open_overlay(Overlay::Connection);
+        cx.notice = None;
+    }
+
+    /// The last result's commands, after the sentence that says where to run them.
+    fn commands(&self) -> Option<(&str, String)> {
+        let (_, Ok(outcome)) = self.result.as_ref()? else { return None };
+        let (before, commands, _) = split_at_commands(&outcome.instructions)?;
+        Some((before.lines().last()?, commands))
+    }
+
+    pub(crate) fn rows_on_exit(&self, width: usize) -> Vec<String> {
+        let Some((sentence, line)) = self.commands() else { return Vec::new() };
+        [text::wrap(sentence, width, "", ""), ManualStep::command_rows(&line, width)].concat()
+    }
+
+    /// The status line below the result.
+    pub(crate) fn result_line(&self, cx: &Context) -> String {
+        let command = self.result.as_ref().map(|(client, _)| client.command(&cx.cluster_arg()));
+        format!("The same as a command: {}", command.unwrap_or_default())
+    }
+}
+
+impl Form for Connect {
+    type Id = Control;
+
+    fn controls(&self, cx: &Context) -> Controls<Control> {
+        if self.naming.is_some() {
+            return Controls::new()
+                .field(Control::Name)
+                .button(Control::Connect, "Connect")
+                .help()
+                .back();
+        }
+
+        self.list(cx)
+            .button(Control::Connect, "Connect")
+            .button(Control::AddAnother, "Add another")
+            .back()
+    }
+
+    fn focus(&self) -> &Focus<Control> {
+        &self.focus
+    }
+
+    fn field<'a>(&'a mut self, _: &'a mut Context, _: &Control) -> Option<&'a mut Field> {
+        Some(&mut self.name)
+    }
+
+    fn activate(&mut self, cx: &mut Context, id: &Control) -> Vec<Effect> {
+        let Some(mut client) = self.selected(cx).filter(|_| self.busy_with.is_none()) else {
+            return Vec::new();
+        };
+        if *id == Control::AddAnother {
+            self.naming = Some(client.kind);
+            self.focus.set(Control::Name);
+            return Vec::new();
+        }
+
+        if self.naming.is_some() {
+            match self.name.text().parse() {
+                Ok(name) => client.name = Some(name),
+                Err(error) => {
+                    self.name.error = Some(format!("The name {error}."));
+                    self.focus.set(Control::Name);
+                    return Vec::new();
+                }
+            }
+        }
+        let kind = DialogKind::Connect { needs_key: needs_key(cx, &client), client };
+        cx.dialogs.push_front(Dialog::Choose { kind, selected: 0 });
+        Vec::new()
+    }
+}
+
+impl Page for Connect {
+    fn question(&self, _: &Context) -> Option<Question> {
+        Some(match self.naming {
+            Some(kind) => Question::new(format!("What do you call the other {kind}?")),
+            None => Question::new("Which application do you want to connect?"),
+        })
+    }
+
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let quit = KeyHint::new(&[Command::Quit], "quit");
+        if self.busy_with.is_some() {
+            return vec![quit];
+        }
+
+        let enter =
+            if self.focused(cx) == Some(Control::AddAnother) { "add another" } else { "connect" };
+        let mut key_hints = vec![KeyHint::new(&[Command::Enter], enter)];
+        if cx.overlay == Some(Overlay::Connection) && self.commands().is_some() {
+            key_hints.push(KeyHint::copy());
+        }
+        if self.naming.is_none() {
+            key_hints
+                .extend(self.offer(cx).map(|offer| KeyHint::new(&[Command::Add], offer.label)));
+            key_hints.push(KeyHint::arrows_up_down("choose"));
+            key_hints.push(KeyHint::new(&[Command::Next], "buttons"));
+        }
+        key_hints.extend([
+            KeyHint::new(&[Command::Why], "why"),
+            KeyHint::new(&[Command::Back], "back"),
+            quit,
+        ]);
+        key_hints
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        if let Some(client) = &self.busy_with {
+            return format!("Testing the connection of {client} to every member.");
+        }
+        let Some(client) = self.selected(cx) else { return String::new() };
+
+        if self.naming.is_some() || self.focused(cx) == Some(Control::AddAnother) {
+            format!("A name, such as billing, gives another {} its own certificate.", client.kind)
+        } else if client.kind.uses_kubeadm()
+            && let Some(version) = kubernetes::refused(cx)
+        {
+            format!("kubeadm refuses etcd {version}; w shows why.")
+        } else if self.connection(&client).is_some() {
+            "quorate tests and updates its files, and renews a certificate that is due.".to_owned()
+        } else if needs_key(cx, &client) {
+            format!("{client} gets a certificate and settings, once you confirm.")
+        } else {
+            format!("{client} gets its settings, once you confirm.")
+        }
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match (command, self.naming) {
+            (Command::Quit | Command::Interrupt, _) => vec![Effect::Exit(Exit::Quit)],
+            (Command::Back, Some(kind)) => {
+                self.naming = None;
+                self.focus.set(Control::Client(kind.into()));
+                Vec::new()
+            }
+            // The repair may have another step, such as dropping the old CA.
+            (Command::Back, None) if self.is_repair && self.result.is_some() => {
+                vec![Effect::Exit(Exit::Check)]
+            }
+            (Command::Back, None) => vec![Effect::Open(Destination::Page(PageId::Cluster))],
+            (Command::TypeCommand, _) => {
+                self.commands().map_or_else(Vec::new, |(_, line)| cx.copy(&line))
+            }
+            (Command::Add, None) => {
+                let edit = self.offer(cx).map(|offer| Destination::Edit(offer.edit));
+                edit.map(Effect::Open).into_iter().collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    fn on_answer(&mut self, _: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+        let (DialogKind::Connect { client, .. }, Choice::Connect) = (kind, choice) else {
+            return Vec::new();
+        };
+        if self.naming.take().is_some() {
+            self.name = Field::default();
+        }
+        self.focus.set(Control::Client(client.clone()));
+        self.busy_with = Some(client.clone());
+        vec![Effect::Job(Job::Connect(client))]
+    }
+
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        self.is_repair = fixes::find(cx, FixKind::Connect).is_some();
+        if self.is_repair {
+            self.focus.reset();
+        } else if let Some(client) = self.selected(cx) {
+            self.focus.set(Control::Client(client));
+        }
+
+        let mut effects = vec![Effect::Job(Job::ListConnections)];
+        if cx.capabilities.edit {
+            effects.push(Effect::Job(Job::ReadFirewalls));
+        }
+        effects
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        let Some(client) = self.selected(cx) else { return };
+        let mut lines =
+            if client.kind.uses_kubeadm() { kubernetes::refusal(cx.version()) } else { Vec::new() };
+        lines.extend([
+            "etcd serves only clients with a certificate from its CA. Each application gets its own, so none \
+             has a member's key.".to_owned(),
+            String::new(),
+            "quorate tests the certificate on every member before it writes a file. `quorate status` warns 30 \
+             days before it expires.".to_owned(),
+            String::new(),
+            "The command can also choose the folder, the paths and the validity:".to_owned(),
+            format!("  {}", client.command(&cx.cluster_arg())),
+        ]);
+        sidebar::paragraphs(writer, &lines);
+    }
+}

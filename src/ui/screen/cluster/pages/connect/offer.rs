@@ -1,0 +1,78 @@
+//! The change to the cluster that an application may need: a firewall rule, or a metrics port.
+
+use crate::{
+    logic::{
+        connect::profile::{Api, Profile},
+        side_ports::{METRICS_PORT, metrics_port},
+        spec::{Application, Spec},
+    },
+    ui::screen::{Context, cluster::edits::EditKind, frame::addresses},
+};
+
+pub(super) struct Offer {
+    pub(super) edit: EditKind,
+    /// The label of the key that opens the edit.
+    pub(super) label: &'static str,
+    /// The current state and the key that changes it, in sentences.
+    pub(super) text: String,
+    /// Without the change, the application is shut out or gets more access than it needs.
+    pub(super) is_advised: bool,
+}
+
+pub(super) fn has_metrics_port(cx: &Context) -> bool {
+    cx.spec.as_ref().is_some_and(|spec| metrics_port(&spec.etcd).is_some())
+}
+
+fn reads_metrics(application: Application) -> bool {
+    Profile::of(application).api == Api::Metrics
+}
+
+impl Offer {
+    pub(super) fn find(cx: &Context, application: Application) -> Option<Self> {
+        if !cx.capabilities.edit {
+            return None;
+        }
+
+        let spec = cx.spec.as_ref()?;
+        if reads_metrics(application) && !has_metrics_port(cx) {
+            Some(Self::metrics_port(application))
+        } else {
+            Self::firewall_rule(cx, spec, application)
+        }
+    }
+
+    fn metrics_port(application: Application) -> Self {
+        let text = format!(
+            "A certificate lets {application} read and delete keys too. Press a to serve \
+             metrics on port {METRICS_PORT}, where it needs none."
+        );
+        Self { edit: EditKind::Monitoring, label: "metrics port", text, is_advised: true }
+    }
+
+    fn firewall_rule(cx: &Context, spec: &Spec, application: Application) -> Option<Self> {
+        let tools = cx.firewalls.tools()?;
+        let policy = cx.firewalls.policy(spec.firewall.as_ref()).ok()?;
+        let (edit, sources) = if reads_metrics(application) {
+            (EditKind::Monitoring, policy.metrics)
+        } else {
+            (EditKind::Clients(Some(application)), policy.clients)
+        };
+
+        if sources.is_empty() && !reads_metrics(application) && cx.firewalls.admit_a_client() {
+            let text = format!(
+                "Your own rules in {tools} open the client port. If they leave out a machine that runs \
+                 {application}, press a to add it."
+            );
+            return Some(Self { edit, label: "admit", text, is_advised: false });
+        }
+
+        let is_advised = sources.is_empty();
+        let admitted = if is_advised { "no client".to_owned() } else { addresses::join(&sources) };
+        let port = if reads_metrics(application) { " to the metrics port" } else { "" };
+        let text = format!(
+            "quorate's rules in {tools} admit {admitted}{port}. Press a to add the machines that run \
+             {application}."
+        );
+        Some(Self { edit, label: "admit", text, is_advised })
+    }
+}

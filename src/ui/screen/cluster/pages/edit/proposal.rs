@@ -1,0 +1,235 @@
+//! The edit that the answers of a change lead to.
+
+use std::{num::NonZeroU32, path::Path};
+
+use itertools::Itertools;
+use jiff::SignedDuration;
+
+use super::{
+    fields::{Control, Fields, Mistake},
+    firewall::{self, Port},
+    members::{self, Found},
+};
+use crate::{
+    app::edits::{ClusterFile, EditJob},
+    base::units::TimeStyle,
+    cluster::{backup::DEFAULT_DIR, etcd, file::edit::Edit, url_login},
+    event::words::capitalize,
+    logic::{machine_list::Machine, spec::Spec, steps::Request},
+    ui::screen::{
+        Context,
+        cluster::edits::{EditKind, selector, unlisted_members},
+    },
+};
+
+/// The longest validity of renewed certificates: ten years, like a CA that quorate creates.
+const MAX_DAYS: u32 = 3650;
+
+pub(super) enum Proposal {
+    /// The edit needs the addresses and host names of these machines first.
+    LogIn(Vec<Machine>),
+    Edit {
+        /// In the order in which they run. Each new member has a job, which also issues its
+        /// certificate.
+        jobs: Vec<EditJob>,
+        request: Box<Request>,
+        /// The warnings that only the edited file has.
+        warnings: Vec<String>,
+    },
+}
+
+/// What the user needs to know to answer.
+pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
+    match kind {
+        EditKind::AddMember => "As you would give it to ssh. For several, use commas.".to_owned(),
+        EditKind::Replace(node) => format!(
+            "The successor of {}, as you would give it to ssh. Leave it empty if it has the same address, \
+             or is in the cluster file already.",
+            cx.run.nodes.get(node).map_or("the member", |node| node.plan.name.as_str())
+        ),
+        EditKind::RemoveMember => "Its data stays on its machine.".to_owned(),
+        EditKind::Upgrade => format!(
+            "{}The release comes from a folder on this computer or a mirror's URL; without either, \
+             from etcd's release page.",
+            cx.version().map(|version| format!("The cluster runs {version}. ")).unwrap_or_default()
+        ),
+        EditKind::Setting => setting_help(file),
+        EditKind::Renew => format!(
+            "{}The new ones keep all names. The old files are renamed, with the date added.",
+            cx.served_expiry()
+                .or_else(|| cx.certificate_expiry())
+                .map(|(day, _)| format!("The current ones expire {day}. "))
+                .unwrap_or_default()
+        ),
+        EditKind::Clients(_) => firewall::clients_help(cx, file),
+        EditKind::Monitoring => firewall::monitoring_help(cx, file),
+        EditKind::Schedule => format!(
+            "Such as hourly, daily or 03:30; an empty schedule ends the backups. Each node keeps its \
+             newest ones in {}.",
+            file.spec.etcd.backup.as_ref().map_or(DEFAULT_DIR, |policy| &policy.dir)
+        ),
+    }
+}
+
+fn setting_help(file: &ClusterFile) -> String {
+    let help = "Any flag of etcd, such as snapshot-count. An empty value restores etcd's default.";
+    let settings = &file.spec.etcd.settings;
+    if settings.is_empty() {
+        return help.to_owned();
+    }
+
+    let list = settings.iter().map(|(flag, value)| format!("{flag} = {value}")).join(", ");
+    format!("{help} The file has {}.", url_login::hide(&list))
+}
+
+/// Turns the answers into an edit of the cluster file.
+pub(super) fn propose(
+    fields: &Fields,
+    found: &Found,
+    cx: &Context,
+    file: &ClusterFile,
+) -> Result<Proposal, Mistake> {
+    let mut request = Box::<Request>::default();
+    let after = match fields.kind {
+        EditKind::AddMember => return members::propose(fields, found, file),
+        EditKind::Replace(node) => {
+            let old = cx
+                .run
+                .nodes
+                .get(node)
+                .ok_or_else(|| Control::Machine.mistake("Wait for the check."))?;
+            return members::propose_successor(&old.plan.name, fields, found, file);
+        }
+        EditKind::Renew => return renew(fields.text(Control::Days)),
+        EditKind::RemoveMember => {
+            let name = fields.text(Control::Member);
+            check_removal(name, cx, file).map_err(|why| Control::Member.mistake(why))?;
+            request.consents.remove.push(name.to_owned());
+            apply(Edit::RemoveMember(name), &file.text, Control::Member)?
+        }
+        EditKind::Upgrade => {
+            let [version, source] = [Control::Version, Control::Source].map(|id| fields.text(id));
+            etcd::release(version).map_err(|error| Control::Version.mistake(sentence(&error)))?;
+            apply(Edit::Release { version, source }, &file.text, Control::Source)?
+        }
+        EditKind::Setting => change_setting(fields, file)?,
+        EditKind::Clients(_) => firewall::edit(Port::Client, fields, cx, file)?,
+        EditKind::Monitoring => firewall::edit(Port::Metrics, fields, cx, file)?,
+        EditKind::Schedule => change_schedule(fields, file)?,
+    };
+
+    // `apply` has already reported a text that does not parse.
+    let warnings = new_warnings(&file.text, &after).unwrap_or_default();
+    let jobs = vec![EditJob::Write { before: file.text.clone(), after, new_member: None }];
+    Ok(Proposal::Edit { jobs, request, warnings })
+}
+
+/// Returns the edited text. If that is no valid cluster file, the mistake is in `field`.
+pub(super) fn apply(edit: Edit<'_>, text: &str, field: Control) -> Result<String, Mistake> {
+    let after = edit.apply(text).map_err(|error| field.mistake(sentence(&error.problem)))?;
+    warnings(&after).map_err(|why| field.mistake(why))?;
+    Ok(after)
+}
+
+fn change_setting(fields: &Fields, file: &ClusterFile) -> Result<String, Mistake> {
+    let [flag, value] = [Control::Setting, Control::Value].map(|id| fields.text(id));
+    if flag.is_empty() {
+        return Err(Control::Setting.mistake("Type the setting's name."));
+    }
+    // With a harmless value, only the name can be wrong.
+    apply(Edit::Setting { flag, value: "1" }, &file.text, Control::Setting)?;
+
+    let after = apply(Edit::Setting { flag, value }, &file.text, Control::Value)?;
+    if value.is_empty() && after == file.text {
+        let message = format!("Type a value: the file does not set {flag}, so it has its default.");
+        return Err(Control::Value.mistake(message));
+    }
+    Ok(after)
+}
+
+fn change_schedule(fields: &Fields, file: &ClusterFile) -> Result<String, Mistake> {
+    let [schedule, keep] = [Control::Schedule, Control::Keep].map(|id| fields.text(id));
+    // The wizard's settings use this word for no backups.
+    let schedule = if schedule.eq_ignore_ascii_case("none") { "" } else { schedule };
+    if schedule.is_empty() && file.spec.etcd.backup.is_none() {
+        return Err(Control::Schedule.mistake("Type a schedule, such as daily."));
+    }
+    apply(Edit::Backup { schedule, keep: "" }, &file.text, Control::Schedule)?;
+
+    if !schedule.is_empty() && keep.parse::<NonZeroU32>().is_err() {
+        return Err(Control::Keep.mistake("Type how many backups to keep: 1 or more."));
+    }
+    apply(Edit::Backup { schedule, keep }, &file.text, Control::Keep)
+}
+
+fn renew(days: &str) -> Result<Proposal, Mistake> {
+    let Some(days) = days.parse().ok().filter(|days| (1..=MAX_DAYS).contains(days)) else {
+        return Err(Control::Days.mistake(format!("Type a number of days from 1 to {MAX_DAYS}.")));
+    };
+    let jobs = vec![EditJob::Renew { days }];
+    Ok(Proposal::Edit { jobs, request: Box::default(), warnings: Vec::new() })
+}
+
+/// Describes the result of a certificate renewal, which has no diff to show. `None` for all other
+/// edits.
+pub(super) fn outcome(jobs: &[EditJob], cx: &Context) -> Option<String> {
+    let [EditJob::Renew { days }] = jobs else { return None };
+    let end = cx.timestamp().checked_add(SignedDuration::from_hours(i64::from(*days) * 24)).ok()?;
+    let day = cx.local_time(end, TimeStyle::DayAndYear);
+    Some(format!("The new certificates expire {day}. No member restarts."))
+}
+
+pub(super) fn new_warnings(before: &str, after: &str) -> Result<Vec<String>, String> {
+    let old = warnings(before)?;
+    let mut new = warnings(after)?;
+    let mut added = after.lines().filter(|line| !before.contains(line));
+    new.extend(added.find_map(|line| url_login::commit_warning("the cluster file", line)));
+    Ok(new.iter().filter(|warning| !old.contains(warning)).map(|w| sentence(w)).collect())
+}
+
+/// Parses a cluster file, and returns its warnings. No path is opened, so any base directory will
+/// do.
+fn warnings(text: &str) -> Result<Vec<String>, String> {
+    let dir = Path::new("/");
+    let spec = Spec::parse(text, dir, Some(dir));
+    spec.map(|spec| spec.warnings()).map_err(|error| sentence(&error.problem))
+}
+
+pub(super) fn sentence(clause: &dyn ToString) -> String {
+    let text = capitalize(&clause.to_string());
+    if text.ends_with('?') { text } else { text + "." }
+}
+
+/// The members that can be removed, each with a remark. Those that the file lacks come first.
+pub(super) fn candidates(cx: &Context, file: &ClusterFile) -> Vec<(String, String)> {
+    let unlisted =
+        unlisted_names(cx, file).unique().map(|name| (name, "not in the file".to_owned()));
+    let listed = file.spec.cluster.members.iter();
+    unlisted
+        .chain(listed.map(|member| (member.name.to_string(), member.address.to_string())))
+        .collect()
+}
+
+fn check_removal(name: &str, cx: &Context, file: &ClusterFile) -> Result<(), String> {
+    let members = &file.spec.cluster.members;
+    let is_listed = members.iter().any(|member| member.name.as_str() == name);
+    match name {
+        "" => Err("Choose the member to remove.".to_owned()),
+        _ if is_listed && members.len() == 1 => {
+            let reset = format!("quorate reset {}", cx.cluster_arg());
+            Err(format!("The last member cannot be removed. `{reset}` ends the cluster."))
+        }
+        _ if is_listed || unlisted_names(cx, file).any(|unlisted| unlisted == name) => Ok(()),
+        _ => Err(format!("The cluster has no member {name}.")),
+    }
+}
+
+/// The members that are missing from the file, which may have been edited since the run.
+fn unlisted_names(cx: &Context, file: &ClusterFile) -> impl Iterator<Item = String> {
+    let nodes = cx.run.nodes.iter().filter(|node| !node.is_outside());
+    let nodes = nodes.map(|node| node.plan.name.to_string());
+    let mut names: Vec<_> = unlisted_members(cx).iter().map(selector).chain(nodes).collect();
+    names
+        .retain(|name| file.spec.cluster.members.iter().all(|member| member.name.as_str() != name));
+    names.into_iter()
+}

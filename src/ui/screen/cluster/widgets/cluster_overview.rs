@@ -1,0 +1,21 @@
+//! Shows the members' states in the rows that a page leaves free.
+
+use crate::ui::screen::{
+    Context,
+    kit::{row_writer::RowWriter, theme::Theme},
+    run::widgets::{member_table, picture},
+};
+
+/// Draws the member table if it fits, or else a row of dots.
+pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let rows = member_table::live::height(cx).into();
+    if writer.rows_left() >= rows {
+        let (area, buf) = writer.take(rows);
+        return member_table::live::draw(cx, theme, None, area, buf);
+    }
+    let cluster = cx.cluster();
+    let mut line = picture::dots(&cluster, theme);
+    line.push_span(" ");
+    line.extend(picture::summary(&cluster, theme));
+    writer.put(2, line);
+}

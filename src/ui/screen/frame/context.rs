@@ -1,0 +1,575 @@
+//! State that all pages share: the run, the terminal, overlays and dialogs, and the wizard's
+//! answers.
+
+use std::{
+    collections::VecDeque,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
+
+use jiff::tz::Offset;
+
+use super::mouse::Mouse;
+use crate::{
+    base::units::{TimeStyle, local_time},
+    cluster::EtcdVersion,
+    event::{Ended, Intent, Step, state::NodeState},
+    logic::{
+        machine_kind::MachineKind,
+        run_view::{
+            RunView,
+            cluster::{ClusterState, MemberState},
+            lab_work::LabWork,
+        },
+        spec::{Application, Spec},
+        steps::Request,
+        student::Student,
+        training::course::Course,
+    },
+    runtime::ssh::host_keys::EntryLocation,
+    ui::screen::{
+        Dialog, Effect, Exit, MenuItem, PageId, RunCommand,
+        cluster::live::{self, applications, backups, findings::StatusFindings, firewalls, folder},
+        kit::{scroll::Scroll, word::Word},
+        lab::{other_ca, predictions},
+        replay,
+        wizard::answers::Answers,
+    },
+};
+
+/// What the front end knows of a run before its first event. Pages ask [`Context::machines`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum RunMode {
+    /// The user's own machines; every change needs confirmation.
+    #[default]
+    Live,
+    Disposable,
+    Practice,
+    /// A recorded run, with its date and time.
+    Replay(String),
+}
+
+impl From<MachineKind> for RunMode {
+    fn from(machines: MachineKind) -> Self {
+        match machines {
+            MachineKind::Live | MachineKind::Lab => Self::Live,
+            MachineKind::Disposable => Self::Disposable,
+            MachineKind::Practice => Self::Practice,
+        }
+    }
+}
+
+/// What the terminal can display.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Appearance {
+    /// Use the terminal's 16 colors, not only bold and reverse.
+    pub color: bool,
+    /// Use ASCII characters only.
+    pub ascii: bool,
+}
+
+impl Default for Appearance {
+    fn default() -> Self {
+        Self { color: true, ascii: false }
+    }
+}
+
+/// The actions that the front end supports. The screen hides all others.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
+pub struct Capabilities {
+    /// Start the same run again.
+    pub rerun: bool,
+    /// Stop members on purpose.
+    pub drill: bool,
+    /// Open a shell on a node.
+    pub shell: bool,
+    /// Save the plan or a support bundle.
+    pub save: bool,
+    /// Show a recorded run.
+    pub watch: bool,
+    /// Replay this run, and write its report.
+    pub archive: bool,
+    /// Poll the members' status.
+    pub refresh: bool,
+    /// Follow changes in the cluster's folder.
+    pub folder: bool,
+    /// Issue new certificates, which needs the CA's key on this computer.
+    pub renew: bool,
+    /// List, save and restore backups.
+    pub backups: bool,
+    /// Edit the cluster file and the certificates.
+    pub edit: bool,
+    /// Find certificates on the nodes, and fetch them.
+    pub fetch: bool,
+    /// Import a running cluster.
+    pub import: bool,
+    /// Set up exercises on practice machines.
+    pub exercises: bool,
+    /// The page that started the run, which the user can return to; `None` if there is none.
+    pub back: Option<OpenedFrom>,
+}
+
+impl Capabilities {
+    /// The capabilities of a run's screen, whether the run is live, replayed or exported.
+    pub fn for_intent(intent: Intent) -> Self {
+        let drill = matches!(intent, Intent::Up | Intent::Check);
+        Self {
+            rerun: true,
+            drill,
+            shell: true,
+            save: true,
+            archive: true,
+            backups: true,
+            ..Self::default()
+        }
+    }
+}
+
+/// The page that started a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OpenedFrom {
+    /// The Welcome menu.
+    Welcome,
+    /// The pages that set up a new cluster.
+    Pages,
+    /// The Cluster page, to change or repair the cluster.
+    Cluster { in_wizard: bool },
+}
+
+impl OpenedFrom {
+    /// Whether there is a Welcome page behind the Cluster page.
+    pub(crate) fn has_wizard(self) -> bool {
+        self != Self::Cluster { in_wizard: false }
+    }
+}
+
+/// A view that covers the page.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Overlay {
+    /// The current page's key bindings, and a glossary.
+    Help,
+    /// The sidebar, if the window has no room for it.
+    Why,
+    /// The selected node's log.
+    Log,
+    Table,
+    /// The charts, and every detail of the cluster.
+    Vitals,
+    /// The exact commands for the selected node.
+    Script,
+    /// The probes of a manual step, and their output.
+    Checks,
+    /// The changes to the selected node's files.
+    Diffs,
+    /// The result of connecting an application.
+    Connection,
+}
+
+/// State that all pages share.
+#[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
+pub struct Context {
+    /// Time since the screen opened.
+    pub now: Duration,
+    /// The user's home directory, shown as `~`.
+    pub home: Option<PathBuf>,
+    /// The local offset from UTC; `None` means UTC.
+    pub offset: Option<Offset>,
+    pub appearance: Appearance,
+    pub mode: RunMode,
+    /// The source of the exercises and predictions.
+    pub course: &'static Course,
+    /// The folder of the practice machines, if it is not the default one.
+    pub practice_dir: Option<PathBuf>,
+    /// The practice machines run in a user namespace.
+    pub is_rootless: bool,
+    pub capabilities: Capabilities,
+    pub page: PageId,
+    pub run: RunView,
+    /// When the first event arrived. The elapsed time keeps running between events.
+    pub run_started_at: Option<Duration>,
+    /// How long the run took to reach its verdict. The time on the screen after that does not
+    /// count.
+    pub finished_ms: Option<u64>,
+    /// The run's threads have ended.
+    pub engine_exited: bool,
+    /// Index of the selected node.
+    pub node: usize,
+    /// The user has selected that node, so the selection no longer follows the run.
+    pub is_node_picked: bool,
+    /// The last step that may run, if the run is paused.
+    pub run_until: Option<Step>,
+    pub overlay: Option<Overlay>,
+    /// The lesson shown in the overlay, if it is not the one for the page's step.
+    pub lesson: Option<Step>,
+    pub scroll: Scroll,
+    pub mouse: Mouse,
+    pub word: Word,
+    /// Open dialogs; the first one is shown.
+    pub dialogs: VecDeque<Dialog>,
+    /// A message in the status line, until the next key.
+    pub notice: Option<String>,
+    /// The action that the caller runs after the screen closes.
+    pub menu_choice: Option<MenuItem>,
+    pub answers: Answers,
+    /// `None` unless this is a replay.
+    pub replay: Option<replay::State>,
+    /// The screen is drawn into a file.
+    pub is_export: bool,
+    /// The size of the window, in columns and rows.
+    pub window: (u16, u16),
+    /// The current status of the cluster.
+    pub live: live::State,
+    pub backups: backups::State,
+    pub applications: applications::State,
+    /// `None` until the Cluster page has asked.
+    pub status_findings: Option<StatusFindings>,
+    pub other_ca: other_ca::State,
+    pub predicting: predictions::State,
+    /// The name to build practice machines for.
+    pub student: Option<Student>,
+    /// The drill opens once this run has found the cluster healthy.
+    pub opens_drill: bool,
+    /// How many practice machines exist, or the command line or the course asks for.
+    pub practice_machines: Option<usize>,
+    /// The run starts without waiting at its plan.
+    pub is_approved: bool,
+    /// The screen closes by itself when the run has its result.
+    pub is_unattended: bool,
+    /// The cluster file of this run; `None` in a replay.
+    pub spec: Option<Spec>,
+    pub folder: folder::State,
+    pub firewalls: firewalls::State,
+    /// The application that the cluster file names.
+    pub used_for: Option<Application>,
+    /// The issuer of the members' certificates.
+    pub signer: Option<String>,
+    /// The request that started this run. After [`Exit::Requested`](super::Exit), the request for
+    /// the next run.
+    pub request: Arc<Request>,
+}
+
+impl Context {
+    /// Covers the page with `overlay`, which is not scrolled yet.
+    pub(crate) fn open_overlay(&mut self, overlay: Overlay) {
+        self.overlay = Some(overlay);
+        self.scroll = Scroll::default();
+    }
+
+    /// A terminal does not confirm that it has taken the text.
+    pub(crate) fn copy(&mut self, commands: &str) -> Vec<Effect> {
+        let notice = "Sent to the terminal's clipboard. If it does not paste, use the mouse.";
+        self.notice = Some(notice.to_owned());
+        vec![Effect::Copy(commands.to_owned())]
+    }
+
+    /// The window's width. An unknown window counts as 80 columns wide.
+    pub(crate) fn columns(&self) -> u16 {
+        if self.window.0 == 0 { 80 } else { self.window.0 }
+    }
+
+    /// Whether an overlay gets the keys.
+    pub(crate) fn is_overlay_on_top(&self) -> bool {
+        self.overlay.is_some() && self.dialogs.is_empty()
+    }
+
+    /// Pauses the run. A run that changes an existing cluster pauses after the current change.
+    /// Otherwise, every node pauses after the step that the furthest node has reached.
+    pub(crate) fn pause_after_step(&mut self) -> Vec<Effect> {
+        // Reset is the last of the steps, but an earlier attempt ends before the setup's first.
+        let position = |step| {
+            if step == Step::Reset && self.run.starts_over() { Step::Preflight } else { step }
+        };
+        let furthest = self.run.nodes.iter().filter_map(|n| n.step).map(position).max();
+        let Some(step) = furthest else { return Vec::new() };
+
+        self.run_until = Some(step);
+        if !self.run.changes.is_empty() && !self.run.changes.is_verifying() {
+            return vec![Effect::Send(RunCommand::PauseChanges)];
+        }
+
+        let nodes = self.run.nodes.iter().map(|n| n.plan.name.clone()).collect();
+        vec![Effect::Send(RunCommand::RunUntil { nodes, step })]
+    }
+
+    /// Closes the screen for another run, which shows its plan first.
+    pub(crate) fn start(&mut self, request: impl Into<Request>) -> Vec<Effect> {
+        self.request = Arc::new(request.into());
+        vec![Effect::Exit(Exit::Requested)]
+    }
+
+    /// The current time, computed as the run's start time plus the time elapsed since. The screen
+    /// cannot read a clock.
+    pub(crate) fn timestamp(&self) -> jiff::Timestamp {
+        let elapsed = self.now.saturating_sub(self.run_started_at.unwrap_or_default());
+        self.start_time().and_then(|time| time.checked_add(elapsed).ok()).unwrap_or_default()
+    }
+
+    /// When the run began, according to its log.
+    fn start_time(&self) -> Option<jiff::Timestamp> {
+        self.run.started.as_ref()?.at.parse().ok()
+    }
+
+    /// Whether the plan can be saved for `quorate up --plan`. That command only applies the cluster
+    /// file, so the plan of any other request cannot be saved.
+    pub(crate) fn can_save_plan(&self) -> bool {
+        self.capabilities.save
+            && *self.request == Request::default()
+            && !self.run.plan_text.is_empty()
+    }
+
+    /// Whether this run's plan was opened from the Cluster page.
+    pub(crate) fn is_from_cluster_page(&self) -> bool {
+        matches!(self.capabilities.back, Some(OpenedFrom::Cluster { .. }))
+    }
+
+    /// Whether this run changes machines, and the user has not started it yet.
+    pub(crate) fn needs_review(&self) -> bool {
+        let changes_machines =
+            self.run.has_intent(Intent::Up) || self.run.has_intent(Intent::Reset);
+        changes_machines && !self.is_approved && !self.run.went
+    }
+
+    /// Whether a student follows the lab, on any machines, and even in a replay.
+    pub fn is_lab(&self) -> bool {
+        self.machines().is_lab()
+    }
+
+    pub fn machines(&self) -> MachineKind {
+        match self.mode {
+            RunMode::Live if self.run.course.is_some() => MachineKind::Lab,
+            RunMode::Live => MachineKind::Live,
+            RunMode::Disposable => MachineKind::Disposable,
+            RunMode::Practice => MachineKind::Practice,
+            RunMode::Replay(_) => self.run.machines(),
+        }
+    }
+
+    /// Whether the checklist of a step shows a command only when the user asks for it.
+    pub(crate) fn hides_commands(&self) -> bool {
+        let chosen = self.run.by_hand.hides_commands.or(self.live.earlier.hides_commands);
+        self.is_lab() && chosen.unwrap_or(self.course.hides_commands)
+    }
+
+    pub fn selected(&self) -> Option<&NodeState> {
+        self.run.nodes.get(self.node)
+    }
+
+    /// Selects the node that a change is about, or else one that is down, unless the user has
+    /// picked one.
+    pub(crate) fn select_busy_node(&mut self) {
+        let is_setup = self.run.changes.is_empty() && self.earlier_cluster().is_none();
+        if self.is_node_picked || is_setup {
+            return;
+        }
+
+        let index = match self.run.changes.subject() {
+            Some(name) => self.run.nodes.iter().position(|node| node.plan.name == *name),
+            None => self
+                .cluster()
+                .members
+                .iter()
+                .take(self.run.nodes.len())
+                .position(|member| member.state != MemberState::Up),
+        };
+        self.node = index.unwrap_or(self.node);
+    }
+
+    /// Selects the node that the user has picked. The selection then no longer follows the run.
+    pub(crate) fn pick_node(&mut self, index: usize) {
+        self.node = index.min(self.run.nodes.len().saturating_sub(1));
+        self.is_node_picked = true;
+    }
+
+    pub(crate) fn select_previous_node(&mut self) {
+        self.pick_node(self.node.saturating_sub(1));
+    }
+
+    pub(crate) fn select_next_node(&mut self) {
+        self.pick_node(self.node + 1);
+    }
+
+    /// Milliseconds since the run began: by the clock while it runs, then by its last event.
+    pub fn run_ms(&self) -> u64 {
+        if !self.running() {
+            return self.run.ms;
+        }
+        if let Some(replay) = &self.replay {
+            return self.run.ms.max(replay.run_ms());
+        }
+        self.clock_ms()
+    }
+
+    /// Milliseconds since the run began, by the clock, even after the verdict.
+    pub fn clock_ms(&self) -> u64 {
+        let elapsed = self.run_started_at.map(|started_at| self.now.saturating_sub(started_at));
+        self.run.ms.max(u64::try_from(elapsed.unwrap_or_default().as_millis()).unwrap_or(u64::MAX))
+    }
+
+    /// The state of the cluster now, for the header, the picture and the member table.
+    pub fn cluster(&self) -> ClusterState {
+        if let Some(earlier) = self.earlier_cluster() {
+            return earlier.clone();
+        }
+        // Replays and exports cannot poll.
+        self.run.cluster(self.capabilities.refresh.then(|| self.clock_ms()))
+    }
+
+    /// The cluster as the previous run left it, while this run is still finding out its state.
+    pub(crate) fn earlier_cluster(&self) -> Option<&ClusterState> {
+        let is_checking = self.run.has_intent(Intent::Check) || (!self.run.ready && !self.run.went);
+        if self.page == PageId::Run && self.running() && is_checking {
+            self.run.earlier.as_ref()
+        } else {
+            None
+        }
+    }
+
+    pub fn running(&self) -> bool {
+        self.run.started.is_some() && self.run.ended.is_none() && !self.engine_exited
+    }
+
+    /// Whether the run still accepts commands: even after its verdict, until the user leaves it.
+    pub fn accepts_commands(&self) -> bool {
+        self.run.started.is_some() && !self.run.over && !self.engine_exited
+    }
+
+    /// What the user has done in this lab, including this run.
+    pub fn lab_work(&self) -> LabWork {
+        self.live.earlier.clone().with(&self.run)
+    }
+
+    /// Whether the student has left a setup after Start, so that only Verify is still to do.
+    pub(crate) fn resumes_at_verify(&self) -> bool {
+        let has_done = |step| self.live.earlier.finished.iter().any(|(_, done)| *done == step);
+        self.is_lab() && has_done(Step::Start) && !has_done(Step::Verify)
+    }
+
+    /// How many practice machines there are, or will be.
+    pub(crate) fn machine_count(&self) -> usize {
+        const BY_DEFAULT: usize = 5;
+        self.practice_machines.unwrap_or(BY_DEFAULT)
+    }
+
+    /// A path with `~` for the user's home directory.
+    pub fn path(&self, path: &Path) -> String {
+        let relative = self.home.as_ref().and_then(|home| path.strip_prefix(home).ok());
+        relative.map_or_else(|| path.display().to_string(), |rest| format!("~/{}", rest.display()))
+    }
+
+    /// Formats a `known_hosts` location as `FILE line N`.
+    pub fn describe_location(&self, location: &EntryLocation) -> String {
+        format!("{} line {}", self.path(&location.file), location.line)
+    }
+
+    /// The oldest etcd version that the nodes run or will run.
+    pub fn version(&self) -> Option<EtcdVersion> {
+        let nodes = || self.run.nodes.iter();
+        let running = nodes().filter_map(|n| n.member.as_ref()).map(|member| member.version).min();
+        let surveys = || nodes().filter_map(|n| n.seen.as_ref());
+        running.or_else(|| surveys().filter_map(|survey| survey.installed.or(survey.offered)).min())
+    }
+
+    /// The first step that not all nodes have finished.
+    pub fn step(&self) -> Option<Step> {
+        // Preflight continues after the surveys while it waits for a member that is starting.
+        let is_up = self.run.has_intent(Intent::Up);
+        if is_up && self.running() && !self.run.ready && !self.run.went {
+            return Some(Step::Preflight);
+        }
+
+        let steps = self.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
+        steps.iter().copied().find(|step| !self.run.nodes.iter().all(|n| n.is_past(*step)))
+    }
+
+    /// Like [`Self::step`], but a step stays until a node has begun the next one. A recording
+    /// pauses on that moment.
+    pub(crate) fn begun_step(&self) -> Option<Step> {
+        let step = self.step()?;
+        let is_between = self.page == PageId::Run && self.run.went && self.running();
+        if is_between && let Some(finished) = self.run.just_finished() {
+            return Some(finished);
+        }
+
+        let latest = self
+            .run
+            .nodes
+            .iter()
+            .filter_map(|node| node.ended.last().map(|(step, ..)| *step).max(node.step))
+            .max();
+        Some(latest.filter(|latest| is_between && *latest < step).unwrap_or(step))
+    }
+
+    /// The step at which an unfinished setup resumes: the first one that earlier sessions did not
+    /// finish on all nodes. `None` if they did not get past Certificates.
+    pub(crate) fn resumed_step(&self) -> Option<Step> {
+        let is_finished = |step: &Step| {
+            let mut names = self.run.nodes.iter().map(|node| node.plan.name.clone());
+            names.all(|name| self.live.earlier.finished.contains(&(name, *step)))
+        };
+        let is_setup = self.run.has_intent(Intent::Up) && self.run.changes.is_empty();
+        let unfinished = Step::BOOTSTRAP.into_iter().skip(1).find(|step| !is_finished(step))?;
+        (is_setup && unfinished > Step::Certificates).then_some(unfinished)
+    }
+
+    /// Names the cluster in an advised command, quoted for a shell.
+    pub fn cluster_arg(&self) -> String {
+        self.run.cluster_argument().to_owned()
+    }
+
+    /// Whether the run succeeded, with or without findings.
+    pub fn succeeded(&self) -> bool {
+        matches!(self.run.ended, Some(Ended::Well | Ended::WithFindings))
+    }
+
+    /// Whether the run ended only because the user chose to stop it.
+    pub(crate) fn was_stopped(&self) -> bool {
+        self.run.ended == Some(Ended::Stopped)
+            && self.run.stopping
+            && !self.run.nodes.iter().any(NodeState::failed)
+    }
+
+    /// Formats a time in the user's time zone, or in UTC if that is unknown.
+    pub fn local_time(&self, time: jiff::Timestamp, style: TimeStyle) -> String {
+        local_time(time, self.offset.unwrap_or(Offset::UTC), style)
+    }
+
+    /// The local time `ms` milliseconds into the run, as `12:04:31`.
+    pub fn clock(&self, ms: u64) -> Option<String> {
+        let time = self.start_time()?.checked_add(Duration::from_millis(ms)).ok()?;
+        Some(self.local_time(time, TimeStyle::Second))
+    }
+
+    /// The time of day when the run reached its verdict.
+    pub fn verdict_time(&self) -> Option<String> {
+        self.clock(self.run.judged_ms?)
+    }
+
+    /// Whether a certificate on this computer had expired when the run began.
+    pub fn certificates_expired(&self) -> bool {
+        match (self.run.certificates_end, self.start_time()) {
+            (Some(end), Some(started_at)) => end <= started_at.as_second(),
+            _ => false,
+        }
+    }
+
+    /// The day the folder's first certificate expires, and how many days after the run that is.
+    pub fn certificate_expiry(&self) -> Option<(String, i64)> {
+        self.expiry_at(self.run.certificates_end?, self.start_time()?)
+    }
+
+    /// Like [`Self::certificate_expiry`], for the certificates that the members serve, and from now.
+    pub(crate) fn served_expiry(&self) -> Option<(String, i64)> {
+        // The date could reveal the cause of an exercise's fault.
+        let found = self.status_findings.as_ref().filter(|_| !self.live.hides_cause())?;
+        self.expiry_at(found.certificate_end_unix?, self.timestamp())
+    }
+
+    fn expiry_at(&self, end_unix: i64, now: jiff::Timestamp) -> Option<(String, i64)> {
+        let end = jiff::Timestamp::from_second(end_unix).ok()?;
+        let days_left = end.duration_since(now).as_secs().div_euclid(86_400);
+        Some((self.local_time(end, TimeStyle::DayAndYear), days_left))
+    }
+}

@@ -1,0 +1,43 @@
+//! Navigation between pages.
+
+use crate::{
+    cluster::MemberName,
+    event::Step,
+    logic::findings::Diagnosis,
+    ui::screen::{PageId, cluster::edits::EditKind},
+};
+
+/// A page to open, with its parameters.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Destination {
+    Page(PageId),
+    /// The next wizard page that needs input.
+    Next,
+    /// The previous page of the wizard.
+    Previous,
+    /// A shell on a node, with the checklist of a step.
+    ByHand {
+        node: MemberName,
+        step: Step,
+    },
+    /// The page that the shell was opened from.
+    BackTo {
+        page: PageId,
+        /// The step done by hand.
+        step: Option<Step>,
+    },
+    /// Where the user followed the run before it failed. Only guided mode continues a guided run.
+    ResumedRun,
+    /// A shell on the selected node.
+    Shell,
+    /// The steps that repair this fault.
+    Commands(Box<Diagnosis>),
+    /// The Import page, which repeats its search.
+    ImportAgain,
+    /// The Edit page, with the form for this kind of change.
+    Edit(EditKind),
+    Drill {
+        /// Stop members until there is no quorum.
+        breaks_quorum: bool,
+    },
+}

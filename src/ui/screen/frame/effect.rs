@@ -1,0 +1,187 @@
+//! The screen's inputs (messages) and outputs (effects).
+
+use std::time::Duration;
+
+use crossterm::event::{KeyEvent, MouseEvent};
+
+use crate::{
+    cluster::{MemberName, Secret},
+    event::Step,
+    logic::record::Record,
+    runtime::{
+        history::{chapters::Chapter, timeline::Timeline},
+        ssh::{
+            prompt::{PresentedHostKey, Prompt, Reply},
+            shell::ShellAccount,
+        },
+    },
+    ui::screen::{
+        Destination, Job, JobError, JobProgress, JobResult, RunCommand, replay::SeekResult,
+        update::nested_replay::LoadedReplay,
+    },
+};
+
+/// An input to the screen: a key, a run event, or the result of an [`Effect`].
+pub enum Msg {
+    /// Time since the screen opened: the first message of every batch.
+    Tick(Duration),
+    Key(KeyEvent),
+    Mouse(MouseEvent),
+    /// Pasted text, as the terminal sent it.
+    Paste(String),
+    /// An event of the run.
+    Run(Box<Record>),
+    /// The result of [`Effect::Seek`].
+    SeekDone(Box<SeekResult>),
+    /// The result of [`Effect::OpenReplay`].
+    ReplayLoaded(Result<Box<LoadedReplay>, JobError>),
+    /// A [`Job`] is still running, and reports its progress.
+    Progress(JobProgress),
+    /// A [`Job`] has finished.
+    Done(JobResult),
+    /// More of a replay's log was read.
+    LogExtended {
+        timeline: Timeline,
+        /// The chapters, each with its narration.
+        chapters: Vec<Chapter>,
+        /// The run has not ended yet.
+        running: bool,
+        /// Warnings about unreadable parts of the log.
+        notes: String,
+    },
+    /// The run's threads have ended: there are no more events.
+    EngineExited,
+    /// A thread of the run waits for the user's answer.
+    Prompt {
+        /// Matches the reply to the prompt.
+        id: u64,
+        prompt: Prompt,
+    },
+    /// A host has presented its key.
+    HostKey(PresentedHostKey),
+    /// What the user will type into the shell, and a recording has to leave out.
+    SudoPassword(MemberName, Secret),
+    /// Output of the shell on a node.
+    Shell(MemberName, Vec<u8>),
+    /// An outage of the shell's connection has begun (`true`), or ended.
+    ShellSilent(MemberName, bool),
+    /// The shell has ended: with `exit`, or else for this reason.
+    ShellEnded(MemberName, Option<String>),
+    /// The window's new size, in columns and rows.
+    Resized(u16, u16),
+    /// The process resumed (SIGCONT), so the terminal's contents are unknown.
+    Redraw,
+    /// The program was asked to suspend (SIGTSTP).
+    Suspend,
+    /// Ctrl-C arrived as a signal (SIGINT).
+    Interrupt,
+    /// SIGTERM, SIGHUP, or a closed terminal: exit without confirmation.
+    Terminate,
+}
+
+/// A side effect for the front end to perform.
+pub enum Effect {
+    /// Open a page. `update` handles this itself, so it never reaches the front end.
+    Open(Destination),
+    /// Send a command to the engine.
+    Send(RunCommand),
+    /// Answer a waiting thread.
+    Reply {
+        /// The ID of the prompt.
+        id: u64,
+        reply: Reply,
+    },
+    /// Enable or disable SSH prompts. While disabled, they get no answer.
+    AcceptPrompts(bool),
+    /// Cancel all login attempts, and ignore their results.
+    CancelLogins,
+    /// Do slow work in the background; responds with [`Msg::Done`].
+    Job(Job),
+    /// Open a shell on a node, in place of its last one.
+    OpenShell {
+        node: MemberName,
+        account: ShellAccount,
+        rows: u16,
+        columns: u16,
+    },
+    ResizeShell {
+        node: MemberName,
+        rows: u16,
+        columns: u16,
+    },
+    /// Send keystrokes to the shell.
+    ShellInput(MemberName, Vec<u8>),
+    /// Answer sudo's prompt in the shell with the password from the login.
+    TypeSudoPassword(MemberName),
+    CloseShells,
+    /// Replay a run on top of this screen; responds with [`Msg::ReplayLoaded`].
+    OpenReplay(ReplaySource),
+    /// Read a replay's log up to `to_ms` milliseconds into the run.
+    Seek {
+        to_ms: u64,
+    },
+    /// Offer text to the terminal's clipboard.
+    Copy(String),
+    /// Release the terminal until the program is in the foreground again.
+    Suspend,
+    /// Clear the terminal and redraw everything.
+    Redraw,
+    /// Close the screen.
+    Exit(Exit),
+}
+
+/// A run to replay on top of the screen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReplaySource {
+    /// This run, from its start.
+    CurrentRun,
+    /// The demo run that ships with quorate, starting at the given step.
+    Recorded(Step),
+}
+
+/// Why the screen was closed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Exit {
+    Quit,
+    /// The user saved the plan to run it later.
+    Saved,
+    /// The user typed the cluster's name to undo everything. The next review follows.
+    UndoAll,
+    /// Like [`Self::UndoAll`], but removes the packages too, so that every step can be done again.
+    StartOver,
+    /// Return to the page that started the run. The wizard keeps all answers.
+    Back,
+    /// Start the same run again, and reopen the screen.
+    Rerun,
+    /// Reopen the screen with a read-only check of all members.
+    Check,
+    /// Like [`Self::Check`], but then opens the drill if the cluster is healthy.
+    CheckForDrill,
+    /// Like [`Self::Check`], because the cluster's files have changed, or the network is back.
+    AutomaticCheck,
+    /// Repair what a check has found; the plan is shown first.
+    Repair,
+    /// Carry out [`super::Context::request`]; the plan is shown first.
+    Requested,
+    /// The user chose what to do next: [`super::Context::menu_choice`].
+    MenuChoice,
+    /// The terminal is gone, or the system asked quorate to exit.
+    Terminated,
+}
+
+impl Exit {
+    /// Whether another run follows on the same screen.
+    pub fn starts_run(self) -> bool {
+        match self {
+            Self::UndoAll
+            | Self::StartOver
+            | Self::Rerun
+            | Self::Check
+            | Self::CheckForDrill
+            | Self::AutomaticCheck
+            | Self::Repair
+            | Self::Requested => true,
+            Self::Quit | Self::Saved | Self::Back | Self::MenuChoice | Self::Terminated => false,
+        }
+    }
+}

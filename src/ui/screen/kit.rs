@@ -1,0 +1,13 @@
+//! Text, theme, panels, fields and keys. Nothing here knows a cluster.
+
+pub(crate) mod ascii;
+pub mod field;
+pub mod keymap;
+pub(crate) mod layout;
+pub mod outline;
+pub(crate) mod panel;
+pub mod row_writer;
+pub mod scroll;
+pub(crate) mod text;
+pub(crate) mod theme;
+pub mod word;

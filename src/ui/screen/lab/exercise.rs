@@ -1,0 +1,401 @@
+//! The exercise in progress: how it begins, and how it ends.
+
+pub mod exam;
+pub mod help;
+
+use super::repair_shell;
+use crate::{
+    base::units,
+    cluster::MemberName,
+    event::{By, Hint, RunEvent, TaskOutcome},
+    logic::{
+        record::{
+            exercise::{ExerciseAction, ExerciseId},
+            mistake::{Mistake, Work},
+        },
+        training::{
+            course::Course,
+            exercise::{Exercise, Placeholders, Progress},
+        },
+    },
+    runtime::history::exercises::{Ending, ExerciseRecord, repaired_by},
+    ui::screen::{Context, Destination, Effect, Job, JobError, PageId, RunCommand, cluster::live},
+};
+
+/// How many polls may find the cluster healthy before a fault counts as having no effect. At one
+/// poll every three seconds, that is half a minute.
+const MAX_POLLS_WITHOUT_SYMPTOM: u8 = 10;
+
+/// An exercise that has begun, and has not ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Attempt {
+    pub exercise: &'static Exercise,
+    pub record: ExerciseRecord,
+    phase: Phase,
+    /// The result of the last time that an exam was handed in.
+    pub grade: Option<Progress>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Phase {
+    /// The setup script is running, so members may go down and come back.
+    SettingUp,
+    /// No poll has seen the fault yet.
+    AwaitingSymptom {
+        polls: u8,
+    },
+    Running,
+    /// An exam was handed in, and its checks are running.
+    Grading,
+    /// The lab's cluster is being restored after an exam. The exam ends only when that is done.
+    BringingBack,
+}
+
+/// Runs an exercise's scripts on the practice machines.
+#[derive(Debug)]
+pub enum ExerciseJob {
+    SetUp(Attempt),
+    Check(Attempt, MemberName),
+    Grade(Attempt),
+    CleanUp(Attempt),
+}
+
+#[derive(Debug)]
+pub enum ExerciseReport {
+    SetUp(Result<(), JobError>),
+    Checked {
+        exercise: &'static Exercise,
+        node: MemberName,
+        /// `None` if the node cannot be reached.
+        progress: Option<Progress>,
+    },
+    Graded(Result<Progress, JobError>),
+    CleanedUp(Result<(), JobError>),
+}
+
+impl Attempt {
+    /// Continues an exercise from an earlier run. `None` if the course does not have it.
+    pub(crate) fn resume(course: &'static Course, record: ExerciseRecord) -> Option<Self> {
+        Some(Self {
+            exercise: course.exercise(&record.id.name)?,
+            record,
+            phase: Phase::Running,
+            grade: None,
+        })
+    }
+
+    pub fn is_setting_up(&self) -> bool {
+        self.phase == Phase::SettingUp
+    }
+
+    /// Whether this is a fault whose answer the user has not asked for.
+    pub fn hides_cause(&self) -> bool {
+        self.exercise.is_fault() && self.record.help_for(None) < Some(Hint::Line)
+    }
+}
+
+/// The exercises that work on these machines, though some only if they may be broken.
+pub fn offered(cx: &Context) -> impl Iterator<Item = &'static Exercise> + use<> {
+    let has_root = !cx.is_rootless;
+    let version = cx.version();
+    // An exam removes etcd from its nodes, so the version can be unknown. That must not hide any
+    // exercise.
+    let is_unknown = cx.live.is_set_aside_for_exam() && version.is_none();
+    let nodes = cx.run.nodes.len();
+    cx.course.exercises.iter().filter(move |exercise| {
+        let has_nodes = !exercise.is_exam() || exercise.node_count() <= nodes;
+        has_nodes
+            && exercise.works_with(has_root, if is_unknown { exercise.min_etcd } else { version })
+    })
+}
+
+/// Why no exercise can begin now.
+pub fn obstacle(cx: &Context) -> Option<&'static str> {
+    match &cx.live.exercise {
+        Some(attempt) if attempt.exercise.is_fault() => Some("Repair the current fault first."),
+        Some(attempt) if attempt.exercise.is_exam() => {
+            Some("Hand the exam in first, or give it up.")
+        }
+        None if cx.live.awaits_check => Some("Your lab's cluster is back. Press Esc to check it."),
+        Some(_) => Some("An exercise is in progress. Finish it, or give it up under Exercises."),
+        None => live::if_unhealthy(cx).map(|_| "An exercise needs a healthy cluster."),
+    }
+}
+
+/// Sets an exercise up on random members. Without `exercise`, picks a fault as a surprise.
+pub(crate) fn begin(cx: &mut Context, exercise: Option<&'static Exercise>) -> Vec<Effect> {
+    if let Some(obstacle) = obstacle(cx) {
+        cx.notice = Some(obstacle.to_owned());
+        return Vec::new();
+    }
+
+    // The moment of a key press is random enough.
+    let mut seed = usize::try_from(cx.now.as_millis()).unwrap_or_default();
+    let is_surprise = exercise.is_none();
+    let mut faults = offered(cx).filter(|exercise| exercise.is_fault()).collect();
+    let Some(exercise) = exercise.or_else(|| take_random(&mut faults, &mut seed)) else {
+        return Vec::new();
+    };
+    let nodes = pick_nodes(cx, exercise, seed);
+
+    let is_tutorial = !exercise.is_fault();
+    let id = ExerciseId { name: exercise.name.to_owned(), is_surprise, is_tutorial };
+    let record = ExerciseRecord::new(id, exercise.title.clone(), nodes, cx.timestamp());
+    let attempt = Attempt { exercise, record, phase: Phase::SettingUp, grade: None };
+    cx.live.exercise = Some(attempt.clone());
+    cx.live.last_result = None;
+
+    let kind = if is_tutorial { "Exercise" } else { "Fault" };
+    let bookmark = RunCommand::Bookmark(format!("{kind}: {}", exercise.title));
+    vec![Effect::Send(bookmark), Effect::Job(Job::Exercise(ExerciseJob::SetUp(attempt)))]
+}
+
+/// Picks random nodes for `exercise`, and sorts them by name. An exam always gets the first nodes.
+fn pick_nodes(cx: &Context, exercise: &Exercise, mut seed: usize) -> Vec<MemberName> {
+    let mut candidates: Vec<_> = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
+    if exercise.is_exam() {
+        candidates.truncate(exercise.node_count());
+    }
+
+    let drawn = std::iter::from_fn(|| take_random(&mut candidates, &mut seed));
+    let mut nodes: Vec<_> = drawn.take(exercise.node_count()).collect();
+    nodes.sort();
+    nodes
+}
+
+/// Removes the item that `seed` selects, and leaves the rest of the seed for the next call.
+fn take_random<T>(items: &mut Vec<T>, seed: &mut usize) -> Option<T> {
+    let index = seed.checked_rem(items.len())?;
+    *seed /= items.len();
+    Some(items.remove(index))
+}
+
+pub(crate) fn on_report(cx: &mut Context, report: ExerciseReport) -> Vec<Effect> {
+    match report {
+        ExerciseReport::SetUp(Ok(())) => return on_set_up(cx),
+        ExerciseReport::SetUp(Err(error)) => fail(cx, error.as_str()),
+        ExerciseReport::Checked { exercise, node, progress } => {
+            return on_checked(cx, exercise, &node, progress.as_ref());
+        }
+        ExerciseReport::Graded(result) => return exam::on_graded(cx, result),
+        ExerciseReport::CleanedUp(result) if exam::is_bringing_back(cx) => {
+            return exam::on_brought_back(cx, result);
+        }
+        ExerciseReport::CleanedUp(Ok(())) => {}
+        ExerciseReport::CleanedUp(Err(error)) => {
+            cx.notice = Some(format!("Not cleaned up: {error}."));
+        }
+    }
+    Vec::new()
+}
+
+fn on_checked(
+    cx: &mut Context,
+    exercise: &Exercise,
+    node: &MemberName,
+    progress: Option<&Progress>,
+) -> Vec<Effect> {
+    let is_for_open_shell = repair_shell::on_probed(cx, exercise, node, progress);
+    let Some(progress) = progress else { return Vec::new() };
+    if !is_for_open_shell || cx.live.tutorial().is_none() {
+        return Vec::new();
+    }
+
+    let mut effects = Vec::new();
+    if repair_shell::finding(cx).is_some() {
+        effects.extend(record_mistake(cx, progress));
+    }
+    effects.extend(on_steps_passed(cx, progress.passed));
+    effects
+}
+
+fn fail(cx: &mut Context, reason: &str) {
+    // The members were stopped, and are starting again.
+    cx.live.awaits_check = cx.live.exam().is_some();
+    cx.live.exercise = None;
+    cx.notice = Some(format!("Not started: {reason}."));
+}
+
+fn on_set_up(cx: &mut Context) -> Vec<Effect> {
+    let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
+    if attempt.exercise.is_fault() {
+        attempt.phase = Phase::AwaitingSymptom { polls: 0 };
+        return Vec::new();
+    }
+    attempt.phase = Phase::Running;
+    if cx.page == PageId::Exercises { resume(cx) } else { Vec::new() }
+}
+
+/// Opens the page for the exercise: the Cluster page for a fault, or else a shell on its first
+/// node.
+pub(crate) fn resume(cx: &mut Context) -> Vec<Effect> {
+    let Some(attempt) = &cx.live.exercise else { return Vec::new() };
+    if attempt.exercise.is_fault() {
+        return vec![Effect::Open(Destination::Page(PageId::Cluster))];
+    }
+    if attempt.is_setting_up() {
+        return Vec::new();
+    }
+    let index = cx.run.nodes.iter().position(|node| attempt.record.nodes.contains(&node.plan.name));
+    let Some(index) = index else { return Vec::new() };
+    cx.node = index;
+    vec![Effect::Open(Destination::Shell)]
+}
+
+/// Whether the selected node has a tutorial or an exam to work on.
+pub(crate) fn has_tutorial_on_selected(cx: &Context) -> bool {
+    let Some(attempt) = cx.live.tutorial().or(cx.live.exam()) else { return false };
+    let Some(node) = cx.selected() else { return false };
+    !attempt.is_setting_up() && attempt.record.nodes.contains(&node.plan.name)
+}
+
+/// Applies `action` to the exercise, and logs it.
+fn record(cx: &mut Context, action: &ExerciseAction) -> Option<Effect> {
+    let time = cx.timestamp();
+    let record = &mut cx.live.exercise.as_mut()?.record;
+    record.apply(action, time);
+
+    // The end of an exercise and a failed setup are logged for each of its nodes, as the setup is.
+    // Other actions are logged only for the first node.
+    let is_over = record.end.is_some() || *action == ExerciseAction::SetupFailed;
+    let nodes = record.nodes.iter().take(if is_over { usize::MAX } else { 1 });
+    let entries = nodes
+        .map(|node| record.id.entry(node, action.clone(), run_event(&record.id, node, action)));
+    Some(Effect::Send(RunCommand::Record(entries.collect())))
+}
+
+/// The public event that the log pairs with `action`.
+fn run_event(id: &ExerciseId, node: &MemberName, action: &ExerciseAction) -> RunEvent {
+    match *action {
+        ExerciseAction::Helped { hint, .. } => {
+            RunEvent::Hinted { node: node.clone(), task: id.task(), hint }
+        }
+        ExerciseAction::DoneByHand | ExerciseAction::GivenUp => RunEvent::TaskUndone {
+            node: node.clone(),
+            task: id.task(),
+            outcome: TaskOutcome::Changed,
+            took_ms: 0,
+        },
+        _ => RunEvent::Unknown,
+    }
+}
+
+/// Logs what a failing check has found, unless this run has it already.
+fn record_mistake(cx: &Context, progress: &Progress) -> Option<Effect> {
+    let (node, reason) = progress.finding.clone()?;
+    let name = cx.live.exercise.as_ref()?.record.id.name.clone();
+    let mistake = Mistake::new(node, Work::Exercise { name, step: Some(progress.passed) }, reason);
+    let is_new = !cx.run.by_hand.mistakes.contains(&mistake);
+    is_new.then(|| Effect::Send(RunCommand::Record(vec![mistake.into()])))
+}
+
+fn on_steps_passed(cx: &mut Context, passed: usize) -> Vec<Effect> {
+    let Some(attempt) = cx.live.tutorial() else { return Vec::new() };
+    let steps = attempt.record.steps_passed..passed;
+    let is_done = passed == attempt.exercise.steps.len();
+    let mut effects: Vec<_> =
+        steps.filter_map(|step| record(cx, &ExerciseAction::StepPassed { step })).collect();
+    if is_done {
+        effects.extend(end_with(cx, &ExerciseAction::DoneByHand));
+    }
+    effects
+}
+
+/// Ends a fault if a poll finds the cluster healthy again: no run has repaired it, so the user has.
+pub(crate) fn on_poll(cx: &mut Context, is_healthy: bool) -> Vec<Effect> {
+    let fault = cx.live.exercise.as_mut().filter(|attempt| attempt.exercise.is_fault());
+    let Some(attempt) = fault else { return Vec::new() };
+    match (attempt.phase, is_healthy) {
+        (Phase::AwaitingSymptom { .. }, false) => attempt.phase = Phase::Running,
+        (Phase::AwaitingSymptom { polls: MAX_POLLS_WITHOUT_SYMPTOM }, true) => {
+            let failed = record(cx, &ExerciseAction::SetupFailed);
+            fail(cx, "the fault had no effect");
+            return Vec::from_iter(failed);
+        }
+        (Phase::AwaitingSymptom { polls }, true) => {
+            attempt.phase = Phase::AwaitingSymptom { polls: polls + 1 };
+        }
+        (Phase::Running, true) => return end_with(cx, &ExerciseAction::DoneByHand),
+        _ => {}
+    }
+    Vec::new()
+}
+
+/// Forgets the exercises of earlier runs if the machines have been replaced since.
+pub(crate) fn on_surveyed(cx: &mut Context) {
+    let mut surveys = cx.run.nodes.iter().map(|node| node.seen.as_ref());
+    if surveys.all(|seen| seen.is_some_and(|seen| seen.there.is_empty())) {
+        let earlier = std::mem::take(&mut cx.live.earlier);
+        cx.live.exercise = None;
+        cx.live.history.clear();
+        // If the student quit before the first step, the machines are bare, but the lab is not new.
+        if earlier.finished.is_empty() {
+            cx.live.earlier.first_answers = earlier.first_answers;
+        }
+    }
+}
+
+/// Ends a fault from an earlier run if this one has succeeded.
+pub(crate) fn on_verdict(cx: &mut Context) -> Vec<Effect> {
+    let end = cx.succeeded().then(|| (Ending::Done(repaired_by(&cx.run)), cx.timestamp()));
+    if let Some(attempt) = cx.live.exercise.as_mut().filter(|attempt| attempt.exercise.is_fault()) {
+        attempt.record.end = end;
+    }
+    finish(cx)
+}
+
+pub(crate) fn give_up(cx: &mut Context) -> Vec<Effect> {
+    end_with(cx, &ExerciseAction::GivenUp)
+}
+
+fn end_with(cx: &mut Context, action: &ExerciseAction) -> Vec<Effect> {
+    record(cx, action).into_iter().chain(finish(cx)).collect()
+}
+
+/// Moves an exercise that has ended into the history, and cleans up after it.
+fn finish(cx: &mut Context) -> Vec<Effect> {
+    let ended = cx.live.exercise.take_if(|attempt| attempt.record.end.is_some());
+    let Some(attempt) = ended else { return Vec::new() };
+    let Some((ending, ended_at)) = attempt.record.end else { return Vec::new() };
+
+    let ms = u64::try_from(ended_at.duration_since(attempt.record.started_at).as_millis());
+    let took = units::elapsed(ms.unwrap_or_default());
+    let title = &attempt.exercise.title;
+    let (result, subject) = match ending {
+        Ending::GivenUp => ("Given up".to_owned(), "exercise"),
+        Ending::Done(_) if attempt.exercise.is_exam() => ("Passed".to_owned(), "exam"),
+        Ending::Done(By::Person) if attempt.record.id.is_tutorial => {
+            ("Done".to_owned(), "exercise")
+        }
+        Ending::Done(_) => (format!("Repaired {}", ending.label()), "fault"),
+    };
+    cx.live.last_result = Some(format!("{result} after {took}. The {subject}: {title}."));
+    cx.live.history.push(attempt.record.clone());
+
+    let mut effects = vec![Effect::Send(RunCommand::Bookmark(result))];
+    // An exam is cleaned up before it ends.
+    if !attempt.exercise.is_exam() {
+        effects.push(Effect::Job(Job::Exercise(ExerciseJob::CleanUp(attempt))));
+    }
+    effects
+}
+
+/// Fills in the names and addresses for a shell on `node`.
+pub fn fill(cx: &Context, node: &MemberName, text: &str) -> String {
+    let members: Vec<_> =
+        cx.run.nodes.iter().map(|member| (&member.plan.name, member.plan.address)).collect();
+    Placeholders::new(node, &members, cx.version()).fill(text)
+}
+
+/// What to do about the fault in progress, until the user asks for help.
+pub fn status_line(cx: &Context) -> Option<&'static str> {
+    Some(match cx.live.fault()?.phase {
+        Phase::SettingUp | Phase::AwaitingSymptom { .. } => {
+            "Breaking it now. It takes a moment to show."
+        }
+        Phase::Running if live::if_unhealthy(cx).is_none() => "Asking the members how they are.",
+        Phase::Running | Phase::Grading | Phase::BringingBack => {
+            "Find out what is wrong: s opens a shell there. Press h for help."
+        }
+    })
+}

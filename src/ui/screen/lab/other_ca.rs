@@ -1,0 +1,82 @@
+//! Notices that a user who does Certificates by hand copies the files of another CA, and offers to
+//! set up the cluster with those.
+
+use crate::{
+    cluster::MemberName,
+    event::{Step, state::NodeState},
+    runtime::fetch::offer::Offer,
+    ui::screen::{
+        Context, Dialog, DialogKind, Effect, Exit, Job, JobError, wizard::widgets::offer,
+    },
+};
+
+/// Lasts as long as the checklist is open.
+#[derive(Debug, Default)]
+pub struct State {
+    node: Option<MemberName>,
+    /// The probes' latest output. Whenever it changes, the node's CA is checked again.
+    probe_output: Vec<String>,
+    has_asked: bool,
+}
+
+/// Called after each message, with the node on which the user is doing Certificates by hand.
+pub(crate) fn watch(cx: &mut Context, node: Option<&MemberName>) -> Option<Effect> {
+    if cx.other_ca.node.as_ref() != node {
+        cx.other_ca = State { node: node.cloned(), ..State::default() };
+    }
+    let node = node?;
+    if !can_ask(cx) {
+        return None;
+    }
+
+    let tasks = cx.run.node(node)?.tasks.iter();
+    let open = tasks.filter(|task| task.plan.id.step == Step::Certificates && !task.holds);
+    let output: Vec<_> = open.flat_map(|task| task.says.clone()).collect();
+    if output.is_empty() || output == cx.other_ca.probe_output {
+        return None;
+    }
+    cx.other_ca.probe_output = output;
+    Some(Effect::Job(Job::FindOtherCa(node.clone())))
+}
+
+/// Once a member has started, another CA is a change that needs a plan.
+fn can_ask(cx: &Context) -> bool {
+    let has_started = |node: &NodeState| node.is_past(Step::Start);
+    let is_new =
+        !cx.run.was_running && cx.run.changes.is_empty() && !cx.run.nodes.iter().any(has_started);
+    is_new && cx.capabilities.fetch && cx.running() && !cx.other_ca.has_asked
+}
+
+pub(crate) fn on_found(cx: &mut Context, found: Box<Offer>) {
+    if cx.other_ca.node.is_none() || !can_ask(cx) {
+        return;
+    }
+    if let Some(failure) = offer::failures(&found).first() {
+        cx.notice = Some(format!(
+            "These are from another CA, and etcd would reject them: {failure}. To use this \
+             cluster's own files, let quorate do the step."
+        ));
+        return;
+    }
+    cx.other_ca.has_asked = true;
+    cx.dialogs.push_back(Dialog::Choose { kind: DialogKind::OtherCa(found), selected: 0 });
+}
+
+/// The dialog's title and paragraphs.
+pub(crate) fn question(found: &Offer) -> (&'static str, Vec<String>) {
+    let paragraphs = vec![
+        format!("Your files in {} would work, but this cluster has a CA of its own.", found.folder),
+        format!("{} You then continue from the review.", offer::consent(found)),
+        "If you cancel, let quorate do this step, or open it again to be asked again.".to_owned(),
+    ];
+    ("These are from another CA. Use them?", paragraphs)
+}
+
+/// A run reads its certificates once, so the new ones need a new run.
+pub(crate) fn on_adopted(cx: &mut Context, result: Result<(), JobError>) -> Vec<Effect> {
+    if let Err(error) = result {
+        cx.notice = Some(error.to_sentence());
+        return Vec::new();
+    }
+    vec![Effect::CloseShells, Effect::Exit(Exit::Rerun)]
+}

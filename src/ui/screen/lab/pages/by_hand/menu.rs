@@ -1,0 +1,213 @@
+//! The menu of a setup by hand, which F2 opens.
+
+use ratatui::{buffer::Buffer, layout::Rect};
+
+use super::{ByHand, help};
+use crate::{
+    event::{Hint, Step},
+    ui::screen::{
+        Context, Effect, Overlay,
+        frame::form::{Form, controls::Controls, focus::Focus, view::FormView},
+        kit::{
+            keymap::{Command, member_keys},
+            layout::split_bottom,
+            panel::FRAME_ROWS,
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
+        },
+        lab::predictions,
+        model::key_hints::KeyHint,
+        run::hand_over::{self, HandOver},
+        view::header::cells,
+    },
+};
+
+/// An entry names its step, because the node can move on while the menu is open.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum MenuEntry {
+    Shell,
+    Continue,
+    Predict(Step, String),
+    Hint,
+    Lesson,
+    HandOver(HandOver),
+    Quit,
+}
+
+impl ByHand {
+    pub(super) fn has_menu(&self) -> bool {
+        self.follows_setup && !self.in_shell && !self.is_replay
+    }
+
+    /// No entry moves while the menu is open: users count their key presses. The answers to a
+    /// question that arrives meanwhile go to the end.
+    pub(super) fn update_menu(&mut self, cx: &Context) {
+        if !self.has_menu() {
+            return self.menu.clear();
+        }
+
+        let is_new = self.menu.is_empty();
+        for item in self.menu_entries(cx) {
+            let is_late = matches!(item.0, MenuEntry::Predict(..) | MenuEntry::Continue);
+            if is_new || (is_late && !self.menu.contains(&item)) {
+                self.menu.push(item);
+            }
+        }
+    }
+
+    fn menu_entries(&self, cx: &Context) -> Vec<(MenuEntry, String)> {
+        let is_over = self.done(cx) || !cx.running();
+        let mut entries = Vec::new();
+        if is_over {
+            entries.push((MenuEntry::Continue, "Continue".to_owned()));
+        }
+        let shell =
+            if self.shell.ended.is_some() { "Open a new shell" } else { "Back to the shell" };
+        entries.push((MenuEntry::Shell, shell.to_owned()));
+
+        if let Some(question) = self.open_question(cx) {
+            for answer in &question.answers {
+                entries.push((
+                    MenuEntry::Predict(question.step, answer.clone()),
+                    format!("Predict: {answer}"),
+                ));
+            }
+        }
+        if let Some(hint @ (Hint::Hint | Hint::Line)) = self.next_hint(cx)
+            && (self.open_task(cx).is_some() || self.tasks(cx).is_empty())
+        {
+            entries.push((MenuEntry::Hint, text::capitalize(help::label(hint))));
+        }
+        entries.push((MenuEntry::Lesson, "Explain this step".to_owned()));
+
+        if !is_over {
+            for (work, label) in self.offers(cx) {
+                entries.push((MenuEntry::HandOver(work), format!("Let quorate {label}")));
+            }
+        }
+        entries.push((MenuEntry::Quit, "Quit".to_owned()));
+        entries
+    }
+
+    /// The work that quorate can take over, with its labels.
+    fn offers(&self, cx: &Context) -> Vec<(HandOver, String)> {
+        let (Some(node), Some(step)) = (&self.node, self.step) else { return Vec::new() };
+
+        let here = |step| HandOver::Until { nodes: vec![node.clone()], step };
+
+        let mut offers = Vec::new();
+        if step < Step::Verify && hand_over::open_nodes(cx, step).contains(node) {
+            offers.push((here(step), format!("do {} on {node}", step.title())));
+        }
+        // The step that the user has just finished here may still be open on the other nodes.
+        let previous = Step::BOOTSTRAP.into_iter().rfind(|other| *other < step);
+        for step in previous.into_iter().chain([step]).filter(|step| step.has_tasks()) {
+            let nodes = hand_over::open_nodes(cx, step);
+            if nodes.iter().any(|other| other != node) {
+                let label = format!("do {} on all machines", step.title());
+                offers.push((HandOver::Until { nodes, step }, label));
+            }
+        }
+        if step < Step::Start {
+            offers.push((here(Step::Start), format!("finish {node}")));
+        }
+        if step < Step::Verify && HandOver::Rest.skipped_steps(cx) == [Step::Verify] {
+            offers.push((HandOver::AllButVerify, "do the rest, except Verify".to_owned()));
+        } else {
+            offers.push((HandOver::Rest, "do the rest".to_owned()));
+        }
+        offers
+    }
+
+    pub(super) fn menu_status(&self, cx: &Context) -> &'static str {
+        match self.focused(cx) {
+            Some(MenuEntry::Predict(..)) => "A wrong prediction costs nothing.",
+            Some(MenuEntry::Hint) if cx.is_lab() => "The report notes the help that you use.",
+            Some(MenuEntry::HandOver(work)) if !work.skipped_steps(cx).is_empty() => {
+                "This skips work that the lab requires by hand."
+            }
+            Some(MenuEntry::HandOver(_)) => "The steps that you have finished stay yours.",
+            Some(MenuEntry::Quit) => "This closes the shells. You can continue another day.",
+            _ => "Without function keys: Ctrl-Y opens this menu, where c is F3 and e is F4.",
+        }
+    }
+}
+
+/// The digits that switch between the nodes. From the shell, they need Ctrl-Y first.
+pub(super) fn machine_hint(cx: &Context, prefix: &str) -> KeyHint {
+    let keys = member_keys(cx.run.nodes.len());
+    let label = if keys.len() > 1 { "machine" } else { "" };
+    KeyHint::new(keys, label).with_keys(format!("{prefix}1…{}", keys.len()))
+}
+
+pub(super) fn key_hints(cx: &Context) -> Vec<KeyHint> {
+    vec![
+        KeyHint::new(&[Command::Enter], "choose"),
+        machine_hint(cx, ""),
+        KeyHint::new(&[Command::Focus], ""),
+    ]
+}
+
+impl Form for ByHand {
+    type Id = MenuEntry;
+
+    fn controls(&self, cx: &Context) -> Controls<MenuEntry> {
+        let mut menu = Controls::new();
+        if !self.has_menu() {
+            return menu;
+        }
+        for (entry, label) in &self.menu {
+            menu = menu.entry(entry.clone(), label.as_str(), "");
+        }
+
+        // Left and Right reach the nodes that have no digit.
+        let total = cx.run.nodes.len();
+        if member_keys(total).len() < total { menu.picker(total, cx.node) } else { menu }
+    }
+
+    fn activate(&mut self, cx: &mut Context, entry: &MenuEntry) -> Vec<Effect> {
+        self.in_shell = self.shell.ended.is_none();
+        self.focus.reset();
+        self.menu.clear();
+        match entry {
+            MenuEntry::Shell => self.enter_shell(cx),
+            MenuEntry::Continue => self.leave(cx),
+            MenuEntry::Predict(step, answer) if predictions::open_about(cx, *step).is_some() => {
+                vec![predictions::predict(answer.clone())]
+            }
+            MenuEntry::HandOver(_) if !cx.running() => Vec::new(),
+            MenuEntry::Predict(..) => {
+                cx.notice = Some("It is too late to predict: the step has begun.".to_owned());
+                Vec::new()
+            }
+            MenuEntry::Hint => self.hint(cx),
+            MenuEntry::Lesson => {
+                cx.lesson = None;
+                cx.open_overlay(Overlay::Why);
+                Vec::new()
+            }
+            MenuEntry::HandOver(work) => {
+                self.shell.mistake = None;
+                work.clone().request(cx)
+            }
+            MenuEntry::Quit => self.quit(cx),
+        }
+    }
+
+    fn focus(&self) -> &Focus<MenuEntry> {
+        &self.focus
+    }
+}
+
+/// An open question is the menu's title.
+pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let title = page.open_question(cx).map_or("Menu", |question| question.text.as_str());
+    FormView::new(page, cx, theme).list_panel(&mut RowWriter::new(area, buf), title);
+}
+
+/// Takes the menu's rows from the bottom of `area`.
+pub(super) fn split(page: &ByHand, cx: &Context, area: Rect) -> (Rect, Rect) {
+    let entries = cells(page.controls(cx).outline.controls.len());
+    split_bottom(area, if entries > 0 { entries + FRAME_ROWS } else { 0 })
+}

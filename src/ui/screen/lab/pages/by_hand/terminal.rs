@@ -1,0 +1,43 @@
+//! The screen of a terminal emulator, in the colors that its programs have chosen.
+
+use ratatui::{buffer::Buffer, layout::Rect, widgets::Widget};
+use tui_term::widget::{Cursor, PseudoTerminal};
+use vt100::{Cell, Color, Screen};
+
+use crate::ui::screen::kit::{row_writer::RowWriter, theme::Theme};
+
+/// If the screen is taller than the writer, its top rows give way to the row with the cursor.
+pub(crate) fn draw(screen: &Screen, has_cursor: bool, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let cursor = Cursor::default().style(theme.plain).visibility(has_cursor);
+    let (area, buf) = writer.take(writer.rows_left());
+    let mut whole = Buffer::empty(Rect { y: 0, height: screen.size().0, ..area });
+    PseudoTerminal::new(screen).cursor(cursor).render(whole.area, &mut whole);
+
+    let cropped = (screen.cursor_position().0 + 1).saturating_sub(area.height);
+    for position in area.positions() {
+        let source = whole.cell((position.x, position.y - area.y + cropped));
+        if let (Some(cell), Some(source)) = (buf.cell_mut(position), source) {
+            cell.clone_from(source);
+        }
+    }
+    buf.set_style(area, theme.over_output());
+}
+
+/// The SGR sequence that selects the cell's colors and attributes.
+pub(crate) fn graphic_rendition(cell: &Cell) -> String {
+    let color = |layer: u8, color| match color {
+        Color::Default => String::new(),
+        Color::Idx(index) => format!(";{layer};5;{index}"),
+        Color::Rgb(red, green, blue) => format!(";{layer};2;{red};{green};{blue}"),
+    };
+    let attributes = [
+        (cell.bold(), ";1"),
+        (cell.dim(), ";2"),
+        (cell.italic(), ";3"),
+        (cell.underline(), ";4"),
+        (cell.inverse(), ";7"),
+    ];
+    let attributes: String =
+        attributes.into_iter().filter_map(|(is_set, code)| is_set.then_some(code)).collect();
+    format!("\x1b[0{attributes}{}{}m", color(38, cell.fgcolor()), color(48, cell.bgcolor()))
+}

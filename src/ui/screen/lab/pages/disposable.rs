@@ -1,0 +1,106 @@
+//! Asks the user to confirm that the machines are disposable, as the cluster file claims. Shown
+//! before each run until the user has confirmed it.
+
+use ratatui::buffer::Buffer;
+
+use crate::{
+    app::confirmation::Confirmation,
+    ui::screen::{
+        Choice, Context, Dialog, DialogKind, Effect, Exit, Page, StepStatus,
+        frame::form::{Form, controls::Controls, focus::Focus},
+        kit::{
+            keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+        },
+        model::key_hints::KeyHint,
+        view::sidebar,
+    },
+};
+
+#[derive(Debug, Default)]
+pub struct Disposable {
+    focus: Focus<()>,
+}
+
+impl Form for Disposable {
+    type Id = ();
+
+    fn controls(&self, _: &Context) -> Controls<()> {
+        Controls::new().button((), "Confirm").key_button("Quit", Command::Quit)
+    }
+
+    fn activate(&mut self, cx: &mut Context, (): &()) -> Vec<Effect> {
+        if let Some(spec) = &cx.spec {
+            let name = spec.cluster.name.to_string();
+            cx.dialogs.push_front(Dialog::confirm(Confirmation::Disposable, name));
+        }
+        Vec::new()
+    }
+
+    fn focus(&self) -> &Focus<Self::Id> {
+        &self.focus
+    }
+}
+
+impl Page for Disposable {
+    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+        vec![KeyHint::new(&[Command::Enter], "confirm"), KeyHint::new(&[Command::Quit], "quit")]
+    }
+
+    fn status_line(&self, _: &Context) -> String {
+        "If these are your course's machines, press Enter.".to_owned()
+    }
+
+    fn handle_command(&mut self, _: &mut Context, _: Command) -> Vec<Effect> {
+        vec![Effect::Exit(Exit::Quit)]
+    }
+
+    fn on_answer(&mut self, _: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+        let is_confirmed =
+            kind == DialogKind::Confirm(Confirmation::Disposable) && choice == Choice::Submit;
+        if is_confirmed { vec![Effect::Exit(Exit::Rerun)] } else { Vec::new() }
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        let Some(spec) = &cx.spec else { return };
+        let mut writer =
+            Panel::new("Are these machines disposable?").active(true).draw(theme, parts.body, buf);
+        let warning = format!(
+            "The cluster file of {} says so. A course runs its scripts on them as root, stops their \
+             members, and destroys their data.",
+            spec.cluster.name
+        );
+        writer.message(theme.warning(), &warning);
+        writer.blank();
+
+        let members = &spec.cluster.members;
+        let column =
+            members.iter().map(|member| member.name.as_str().len()).max().unwrap_or_default();
+        for member in members {
+            let route = match (&member.ssh_host, &spec.jump) {
+                (Some(host), _) => format!(", as {host}"),
+                (None, Some(jump)) => format!(", through {jump}"),
+                (None, None) => String::new(),
+            };
+            let name = text::pad_to_width(member.name.as_str(), column);
+            writer.paragraph(&format!("  {name}  {}{route}", member.address));
+        }
+
+        writer.blank();
+        writer
+            .paragraph("If anything on them matters, quit, and remove `disposable` from the file.");
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        "Why ask?".to_owned()
+    }
+
+    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        let text = "A cluster file can be copied and edited. So your answer counts only for these \
+                    machines, and quorate asks again if the file leads to others.";
+        sidebar::paragraphs(writer, &[text.to_owned()]);
+    }
+
+    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+        Vec::new()
+    }
+}

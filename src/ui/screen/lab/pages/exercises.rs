@@ -1,0 +1,267 @@
+//! The Exercises page: the whole course in one list, from the setup to the report.
+
+mod entry;
+mod missing_predictions;
+mod view;
+
+use ratatui::buffer::Buffer;
+
+use self::entry::{Entry, Section, entries, next};
+use crate::{
+    logic::{record::prediction::AskedQuestion, training::exercise::Exercise},
+    ui::screen::{
+        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, Page, PageId,
+        frame::form::{Form, controls::Controls, focus::Focus},
+        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
+        lab::{
+            exercise::{
+                self,
+                exam::{self, ExamChoice},
+            },
+            predictions,
+        },
+        model::key_hints::KeyHint,
+        view::sidebar,
+    },
+};
+
+#[derive(Debug, Default)]
+pub struct Exercises {
+    focus: Focus<Entry>,
+    /// The explanation of the question that the user has just answered here.
+    reason: Option<&'static str>,
+}
+
+impl Exercises {
+    fn selected(&self, cx: &Context) -> Entry {
+        self.focused(cx).unwrap_or_else(|| next(cx))
+    }
+
+    /// The question that the number keys answer.
+    fn open_question(&self, cx: &Context) -> Option<AskedQuestion> {
+        if self.selected(cx) == Entry::Predictions {
+            missing_predictions::asked_here(cx)
+        } else {
+            None
+        }
+    }
+
+    fn answer(&mut self, cx: &Context, number: u8) -> Option<Effect> {
+        let question = self.open_question(cx)?;
+        self.focus.set(self.selected(cx));
+        self.reason = cx.course.prediction(question.step, question.down)?.reason.as_deref();
+        missing_predictions::answer(question, number)
+    }
+
+    fn enter(&mut self, cx: &mut Context) -> Vec<Effect> {
+        let entry = match self.selected(cx) {
+            Entry::Predictions if missing_predictions::need_drill(cx) => Entry::Drill,
+            entry if entry.needs_disposable(cx) => return Vec::new(),
+            entry => entry,
+        };
+
+        let obstacle = if entry.attempt(cx).is_none() { exercise::obstacle(cx) } else { None };
+        match (entry, obstacle) {
+            (Entry::Setup(_) | Entry::Predictions, _) => Vec::new(),
+            (Entry::Report, _) => vec![Effect::Job(Job::Report)],
+            (_, Some(obstacle)) => {
+                cx.notice = Some(obstacle.to_owned());
+                Vec::new()
+            }
+            (Entry::Drill, _) if cx.succeeded() && !cx.engine_exited => {
+                vec![Effect::Open(Destination::Drill { breaks_quorum: false })]
+            }
+            (Entry::Drill, _) => vec![Effect::Exit(Exit::CheckForDrill)],
+            (Entry::Exercise(exercise), _) if exercise.is_exam() => ask_about_exam(cx, exercise),
+            (Entry::Exercise(_) | Entry::Surprise, _) => {
+                let mut effects = Vec::new();
+                if entry.attempt(cx).is_none() {
+                    effects = exercise::begin(cx, entry.exercise());
+                }
+                self.focus.reset();
+                effects.extend(exercise::resume(cx));
+                effects
+            }
+        }
+    }
+}
+
+fn enter_label(entry: Entry, cx: &Context) -> &'static str {
+    match entry {
+        Entry::Predictions if missing_predictions::need_drill(cx) => "start the drill",
+        Entry::Setup(_) | Entry::Predictions => "",
+        _ if entry.needs_disposable(cx) => "",
+        Entry::Report => "save the report",
+        _ if exam::activity(cx).is_some() => "",
+        _ if entry.attempt(cx).is_some() => "continue",
+        _ if exercise::obstacle(cx).is_some() => "",
+        _ if entry.is_done(cx) => "do it again",
+        _ => "start",
+    }
+}
+
+/// The status line for an entry that is neither in progress nor blocked.
+fn idle_status(entry: Entry, cx: &Context) -> String {
+    let line = match entry.section() {
+        Section::Setup if entry.is_done(cx) => "This part is done.",
+        Section::Setup if entry == Entry::Predictions => "Wrong answers count, too.",
+        Section::Setup => "To do the setup again, choose Start over on the cluster's page.",
+        Section::Tutorials if entry == Entry::Drill => "A stopped member restarts by itself.",
+        Section::Tutorials => "You work in a shell, and quorate checks each step.",
+        Section::Faults => "You see the symptoms first. The cause stays hidden until you ask.",
+        Section::Finish if entry == Entry::Report => "You can save a report at any time.",
+        Section::Finish => "Your lab's cluster is set aside meanwhile. quorate asks first.",
+    };
+    line.to_owned()
+}
+
+fn ask_about_exam(cx: &mut Context, exercise: &Exercise) -> Vec<Effect> {
+    let nodes = cx.run.nodes.iter().take(exercise.node_count());
+    let nodes: Vec<_> = nodes.map(|node| node.plan.name.clone()).collect();
+
+    let choices = match cx.live.exam() {
+        None => vec![Choice::Cancel, Choice::Exam(ExamChoice::Start)],
+        Some(_) if exam::activity(cx).is_some() => return Vec::new(),
+        Some(attempt) if attempt.has_passed() => return exam::bring_lab_back(cx),
+        Some(_) => {
+            let shells = (0..nodes.len()).map(ExamChoice::Shell);
+            let choices =
+                [ExamChoice::HandIn].into_iter().chain(shells).chain([ExamChoice::GiveUp]);
+            choices.map(Choice::Exam).collect()
+        }
+    };
+
+    cx.dialogs
+        .push_front(Dialog::Choose { kind: DialogKind::Exam { nodes, choices }, selected: 0 });
+    Vec::new()
+}
+
+impl Form for Exercises {
+    type Id = Entry;
+
+    /// The view draws the rows itself, in sections.
+    fn controls(&self, cx: &Context) -> Controls<Entry> {
+        let controls = Controls::new().stepwise().initial(next(cx));
+        entries(cx).into_iter().fold(controls, |controls, entry| controls.entry(entry, "", ""))
+    }
+
+    fn activate(&mut self, cx: &mut Context, _: &Entry) -> Vec<Effect> {
+        self.enter(cx)
+    }
+
+    fn focus(&self) -> &Focus<Self::Id> {
+        &self.focus
+    }
+}
+
+impl Page for Exercises {
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let entry = self.selected(cx);
+        let enter = enter_label(entry, cx);
+        let mut key_hints =
+            vec![KeyHint::new(&[Command::Enter], enter), KeyHint::arrows_up_down("choose")];
+        key_hints.extend(self.open_question(cx).as_ref().and_then(predictions::answer_keys));
+        if cx.live.tutorial().is_some_and(|attempt| !attempt.is_setting_up()) {
+            key_hints.push(KeyHint::new(&[Command::Undo], "give up"));
+        }
+
+        key_hints.push(KeyHint::new(
+            &[Command::Last],
+            if entry == Entry::Report { "" } else { "report" },
+        ));
+        key_hints.push(KeyHint::new(&[Command::Why], "why"));
+        if cx.live.exam().is_none() {
+            key_hints.push(KeyHint::new(&[Command::Back], "back"));
+        }
+        key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
+        key_hints
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        if let Some(activity) = exam::activity(cx) {
+            return activity.to_owned();
+        }
+
+        let entry = self.selected(cx);
+        let line = match (entry.attempt(cx), exercise::obstacle(cx), &cx.live.last_result) {
+            _ if entry.needs_disposable(cx) => "It also runs on this computer: quorate practice",
+            _ if self.open_question(cx).is_some() => {
+                "Press the number of your answer. The report notes that it came afterwards."
+            }
+            (Some(attempt), ..) if attempt.is_setting_up() => "Setting it up.",
+            (Some(attempt), ..) if attempt.exercise.is_exam() && attempt.has_passed() => {
+                "Passed. Press Enter to bring your lab's cluster back."
+            }
+            (Some(_), ..) => "You can quit, and continue another day.",
+            (None, Some(obstacle), _) if entry != Entry::Report || cx.live.awaits_check => obstacle,
+            (None, None, Some(result)) if self.focus.get().is_none() => result,
+            _ => return idle_status(entry, cx),
+        };
+        line.to_owned()
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match command {
+            Command::Member(number) => return Vec::from_iter(self.answer(cx, number)),
+            Command::Undo => return exercise::give_up(cx),
+            Command::Back if cx.live.awaits_check => return vec![Effect::Exit(Exit::Check)],
+            Command::Back => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
+            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
+        let (Choice::Exam(choice), Some(exercise)) = (choice, self.selected(cx).exercise()) else {
+            return Vec::new();
+        };
+        // The pointer stays on the exam, whose result is shown there.
+        self.focus.set(self.selected(cx));
+        match choice {
+            ExamChoice::Start => exercise::begin(cx, Some(exercise)),
+            ExamChoice::Shell(index) => {
+                cx.node = index;
+                vec![Effect::Open(Destination::Shell)]
+            }
+            ExamChoice::HandIn => exam::hand_in(cx),
+            ExamChoice::GiveUp => exam::bring_lab_back(cx),
+        }
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
+        *self = Self::default();
+        Vec::new()
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        "How it works".to_owned()
+    }
+
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+        let questions = view::questions(cx, theme, writer.width());
+        if self.selected(cx) == Entry::Report && cx.overlay.is_some() && !questions.is_empty() {
+            return writer.lines(questions);
+        }
+        let lines = [
+            "A lab is your work on these machines, from the setup to the report. This list has all \
+             of it, and marks what your course requires.",
+            "",
+            "You work in a shell on one of the machines. quorate checks the machine, so your own \
+             way counts too.",
+            "",
+            "Press h for a hint, and again for the command or the answer. The report lists each \
+             exercise, and the help that you used.",
+            "",
+            "Exercises that break a cluster are never required on a university's machines. They \
+             run on this computer: quorate practice",
+            "",
+            "Your progress stays until you start over, or delete the machines.",
+        ];
+        sidebar::paragraphs(writer, &lines.map(String::from));
+    }
+}

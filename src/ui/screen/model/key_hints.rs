@@ -1,0 +1,204 @@
+//! The active key bindings, labeled by the current page. Command dispatch, the hint line and the
+//! help all use them.
+
+use std::borrow::Cow;
+
+use itertools::Itertools;
+
+use crate::ui::screen::{
+    Context, Model, Overlay,
+    kit::{
+        keymap::{Command, KeyBinding, key_of},
+        outline::{Control, Outline},
+    },
+    lab::predictions,
+    replay,
+};
+
+/// A group of enabled commands with a shared label.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KeyHint {
+    pub commands: &'static [Command],
+    /// An empty label hides the commands from the hint line.
+    pub label: Cow<'static, str>,
+    /// A label for each command, if the shared one cannot tell them apart in the help.
+    help: &'static [&'static str],
+    /// Replaces the names of the keys in the hint line.
+    keys: Option<String>,
+}
+
+impl KeyHint {
+    pub fn new(commands: &'static [Command], label: impl Into<Cow<'static, str>>) -> Self {
+        Self { commands, label: label.into(), help: &[], keys: None }
+    }
+
+    #[must_use]
+    pub fn with_help(self, help: &'static [&'static str]) -> Self {
+        Self { help, ..self }
+    }
+
+    #[must_use]
+    pub fn with_keys(self, keys: String) -> Self {
+        Self { keys: Some(keys), ..self }
+    }
+
+    /// The label of one command in the help. Empty if the page has none.
+    pub fn help_for(&self, command: Command) -> &str {
+        let entry = self.commands.iter().zip(self.help).find(|(listed, _)| **listed == command);
+        entry.map_or(&self.label, |(_, help)| help)
+    }
+
+    /// In a shell, the same key types the command.
+    pub fn copy() -> Self {
+        Self::new(&[Command::TypeCommand], "copy").with_keys("c".to_owned())
+    }
+
+    pub fn arrows_up_down(label: &'static str) -> Self {
+        Self::new(&[Command::Up, Command::Down], label)
+    }
+
+    /// The key names for the hint line, such as `↑↓` or `Enter`.
+    pub fn keys(&self) -> String {
+        if let Some(keys) = &self.keys {
+            return keys.clone();
+        }
+
+        let shown = match self.commands {
+            [.., Command::Member(last)] => return format!("1-{last}"),
+            // The remaining commands are aliases of Enter, so show only Enter.
+            [Command::Enter, ..] => self.commands.get(..1).unwrap_or_default(),
+            all => all,
+        };
+
+        let needs_spaces =
+            shown.iter().any(|command| matches!(command, Command::PageUp | Command::Faster));
+        let separator = if needs_spaces { " " } else { "" };
+        shown.iter().filter_map(|command| key_of(*command)).map(|key| key.name).join(separator)
+    }
+
+    /// The command that a click on the hint stands for; `None` if the hint names several keys.
+    pub(crate) fn single_command(&self) -> Option<Command> {
+        match self.commands {
+            [command] | [command @ Command::Enter, ..] => Some(*command),
+            _ => None,
+        }
+    }
+}
+
+/// The active key bindings of the topmost dialog, overlay or page.
+pub fn key_hints(model: &Model) -> Vec<KeyHint> {
+    if let Some(dialog) = model.dialogs.front() {
+        return with_global_hints(dialog.key_hints());
+    }
+
+    if model.overlay.is_some() && model.scroll.prompt.is_some() {
+        let search = KeyHint::new(&[Command::Enter], "search");
+        return with_global_hints(vec![search, KeyHint::new(&[Command::Back], "cancel")]);
+    }
+
+    let mut key_hints = page_hints(model);
+    if let Some(overlay) = model.overlay {
+        key_hints.retain(|hint| applies_under(overlay, hint));
+        key_hints.splice(0..0, overlay_hints(model, overlay));
+    }
+    with_global_hints(key_hints)
+}
+
+/// Whether a page's key binding stays active while `overlay` covers the page.
+fn applies_under(overlay: Overlay, hint: &KeyHint) -> bool {
+    hint.commands.contains(&Command::Play)
+        || (overlay == Overlay::Connection
+            && matches!(hint.commands, [Command::Add | Command::TypeCommand]))
+}
+
+/// The page's own key bindings, ignoring any overlay.
+pub fn hints_without_overlay(model: &Model) -> Vec<KeyHint> {
+    with_global_hints(page_hints(model))
+}
+
+fn page_hints(model: &Model) -> Vec<KeyHint> {
+    if let Some(replay) = &model.replay {
+        let help = KeyHint::new(&[Command::Help], "help");
+        return replay::key_hints(model, replay).into_iter().chain([help]).collect();
+    }
+
+    let mut key_hints = model.current_page().key_hints(model);
+    key_hints.extend(predictions::key_hint(model));
+    let outline = model.current_page().outline(model);
+    add_form_hints(&outline, &mut key_hints);
+
+    if outline.has_fields() {
+        let is_text = |command: &Command| key_of(*command).is_some_and(KeyBinding::is_printable);
+        key_hints.retain(|hint| !hint.commands.iter().all(is_text));
+        key_hints.push(KeyHint::new(&[Command::Help], ""));
+        key_hints.push(KeyHint::new(&[Command::Interrupt], "quit"));
+    } else if !model.shell_has_focus() {
+        key_hints.extend(bookmark(model));
+        key_hints.push(KeyHint::new(&[Command::Help], "help"));
+    }
+    key_hints
+}
+
+/// Enables the form's keys, and labels Enter on the buttons that the page knows nothing of.
+fn add_form_hints(outline: &Outline, key_hints: &mut Vec<KeyHint>) {
+    let enter = match outline.focused() {
+        _ if outline.is_on_more => Some("more".to_owned()),
+        Some(Control::Button { label, command: Some(_) }) => Some(label.to_lowercase()),
+        _ => None,
+    };
+    if let Some(label) = enter {
+        key_hints.retain(|hint| hint.commands != [Command::Enter]);
+        key_hints.insert(0, KeyHint::new(&[Command::Enter], label));
+    }
+
+    if !outline.controls.is_empty() {
+        key_hints.push(KeyHint::new(&[Command::Enter], ""));
+    }
+    if !outline.controls.is_empty() || outline.picker.is_some() {
+        key_hints.push(KeyHint::new(Command::MOVEMENTS, ""));
+    }
+}
+
+fn with_global_hints(mut key_hints: Vec<KeyHint>) -> Vec<KeyHint> {
+    let commands = &[Command::Interrupt, Command::Suspend, Command::Mouse, Command::Redraw];
+    key_hints.push(KeyHint::new(commands, ""));
+    key_hints
+}
+
+fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
+    let mut key_hints = vec![KeyHint::new(&[Command::PageUp, Command::PageDown], "scroll")];
+    if overlay == Overlay::Why && model.lesson().is_some() {
+        key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "other steps"));
+    }
+    if matches!(overlay, Overlay::Log | Overlay::Script | Overlay::Diffs)
+        && !model.run.nodes.is_empty()
+    {
+        key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "node"));
+    }
+    key_hints.push(KeyHint::new(&[Command::Search], "search"));
+    key_hints.push(KeyHint::new(&[Command::Back], "back"));
+    // In a log, `?` searches, as in less.
+    key_hints
+        .push(KeyHint::new(&[Command::Help], if overlay == Overlay::Log { "" } else { "help" }));
+    key_hints.push(KeyHint::new(&[Command::Quit], "close"));
+
+    key_hints.push(KeyHint::new(&[Command::Up, Command::Down, Command::First, Command::Last], ""));
+    key_hints.push(KeyHint::new(
+        &[
+            Command::Why,
+            Command::Log,
+            Command::Table,
+            Command::Script,
+            Command::Checks,
+            Command::Enter,
+        ],
+        "",
+    ));
+    key_hints
+}
+
+/// Enables bookmarks while the run log, which stores them, is still open.
+fn bookmark(cx: &Context) -> Option<KeyHint> {
+    let open = cx.run.started.is_some() && !cx.engine_exited && cx.replay.is_none();
+    open.then(|| KeyHint::new(&[Command::Bookmark], ""))
+}

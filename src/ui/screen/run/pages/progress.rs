@@ -1,0 +1,205 @@
+//! The Run page, which shows the progress of all nodes.
+
+use std::convert::Infallible;
+
+use ratatui::buffer::Buffer;
+
+use crate::{
+    event::{
+        Step,
+        state::{Link, NodeState},
+    },
+    ui::screen::{
+        Context, Destination, Dialog, Effect, Exit, Page, RunCommand,
+        frame::form::{Form, controls::Controls, focus::Focus},
+        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, text, theme::Theme},
+        model::{key_hints::KeyHint, pages::PageId},
+        run::widgets::{lesson, progress, step_words},
+    },
+};
+
+const CHECKING: &str = "Checking every machine. Nothing is changed.";
+
+/// The Run page. Its state is in [`Context::run`].
+#[derive(Debug, Default)]
+pub struct Run {
+    focus: Focus<Infallible>,
+}
+
+impl Form for Run {
+    type Id = Infallible;
+
+    fn controls(&self, cx: &Context) -> Controls<Infallible> {
+        Controls::new().picker(cx.run.nodes.len(), cx.node)
+    }
+
+    fn activate(&mut self, _: &mut Context, id: &Infallible) -> Vec<Effect> {
+        match *id {}
+    }
+
+    fn focus(&self) -> &Focus<Self::Id> {
+        &self.focus
+    }
+}
+
+impl Page for Run {
+    fn status_line(&self, cx: &Context) -> String {
+        if cx.run.started.is_none() {
+            return CHECKING.to_owned();
+        }
+        if cx.run.is_finishing_first {
+            return "Finishing first: a stop here would leave members down. Ctrl-C stops now."
+                .to_owned();
+        }
+        if cx.run.stopping {
+            return "Stopping after the current change. Ctrl-C stops now.".to_owned();
+        }
+
+        let is_lost =
+            |node: &NodeState| node.seen.is_some() && !matches!(node.link, Link::Up { .. });
+        if cx.run.was_running && cx.run.nodes.iter().all(is_lost) {
+            return "No member can be reached from this computer. quorate keeps trying.".to_owned();
+        }
+        let lost = cx.run.nodes.iter().find_map(|node| match &node.link {
+            Link::Lost(reason) => Some((&node.plan.name, reason)),
+            _ => None,
+        });
+        if let Some((name, reason)) = lost {
+            return format!(
+                "{name} cannot be reached ({reason}). The machine itself keeps running."
+            );
+        }
+
+        if is_paused(cx) && !cx.run.changes.is_empty() {
+            return "Paused: the next step does not begin. p continues.".to_owned();
+        }
+        if let Some(last_step) = cx.run_until {
+            return format!("Paused: every node stops after {}. p continues.", last_step.title());
+        }
+
+        let Some(step) = shown_step(cx) else { return "Checking the result.".to_owned() };
+        if cx.run.went && !cx.run.changes.is_empty() && step != Step::Verify {
+            return describe_running_change(cx);
+        }
+        step_words::hint(cx, step).to_owned()
+    }
+
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let mut key_hints = vec![
+            KeyHint::arrows_up_down("node"),
+            KeyHint::new(&[Command::Log], "log"),
+            KeyHint::new(&[Command::Script], "commands"),
+            KeyHint::new(&[Command::Why], "why"),
+            KeyHint::new(&[Command::Quit], "quit"),
+        ];
+        if can_go_back(cx) {
+            key_hints.push(KeyHint::new(&[Command::Back], "back"));
+        } else if cx.is_node_picked && !cx.run.changes.is_empty() {
+            key_hints.push(KeyHint::new(&[Command::Back], "follow"));
+        }
+
+        // Only the help lists the keys without a label.
+        key_hints.push(KeyHint::new(&[Command::Enter], "").with_help(&["log"]));
+        if cx.run.went && cx.running() {
+            key_hints.push(KeyHint::new(&[Command::Guided], ""));
+            key_hints
+                .push(KeyHint::new(&[Command::Pause], if is_paused(cx) { "continue" } else { "" }));
+        }
+        if cx.capabilities.shell {
+            key_hints.push(KeyHint::new(&[Command::Shell], ""));
+        }
+        key_hints
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match command {
+            Command::Back if can_go_back(cx) => {
+                return vec![
+                    Effect::Send(RunCommand::Stop { at_once: false }),
+                    Effect::Exit(Exit::Back),
+                ];
+            }
+            Command::Back => {
+                cx.is_node_picked = false;
+                cx.select_busy_node();
+            }
+            Command::Pause => return toggle_pause(cx),
+            Command::Shell => return vec![Effect::Open(Destination::Shell)],
+            Command::Guided => return vec![Effect::Open(Destination::Page(PageId::Guided))],
+            Command::Quit | Command::Interrupt => cx.dialogs.push_front(Dialog::stop()),
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        if cx.run.started.is_none() {
+            return;
+        }
+        let step = shown_step(cx).unwrap_or(Step::Verify);
+        if cx.run.changes.is_empty() {
+            progress::draw_setup(cx, theme, step, None, parts.body, buf);
+        } else {
+            progress::draw_changes(cx, theme, step, parts.body, buf);
+        }
+    }
+
+    fn fills_window(&self, _: &Context) -> bool {
+        true
+    }
+
+    fn sidebar_title(&self, cx: &Context) -> String {
+        shown_step(cx).map_or("Done", Step::title).to_owned()
+    }
+
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+        lesson::draw(cx, self.lesson(cx), theme, writer, true);
+    }
+
+    fn lesson(&self, cx: &Context) -> Option<Step> {
+        Some(shown_step(cx).unwrap_or(Step::Verify))
+    }
+}
+
+/// Whether the run is still preparing a plan that another page has asked for.
+fn can_go_back(cx: &Context) -> bool {
+    cx.capabilities.back.is_some() && cx.needs_review()
+}
+
+/// The status line during a change to an existing cluster: the running task, and its node.
+fn describe_running_change(cx: &Context) -> String {
+    let running = cx.run.nodes.iter().find_map(|node| {
+        let task = node.tasks.iter().find(|task| task.running)?;
+        Some(format!("{}: {}", node.plan.name, task.plan.title))
+    });
+    let activity = running.as_deref().unwrap_or("Checking the cluster");
+    let full = format!("{activity}. q stops safely.");
+
+    // If the line is too long, drop the task's title: the node's panel shows it too.
+    let fits = text::width(&full) + 2 <= usize::from(cx.window.0.max(80));
+    if fits { full } else { "Changing one member. q stops safely.".to_owned() }
+}
+
+/// The step to show. A change to an existing cluster takes one node at a time through some of the
+/// steps, so the step of the current change is shown.
+fn shown_step(cx: &Context) -> Option<Step> {
+    match cx.step() {
+        Some(_) if cx.run.changes.is_verifying() => Some(Step::Verify),
+        Some(_) if !cx.run.changes.is_empty() => Some(progress::step_of_change(cx)),
+        _ => cx.begun_step(),
+    }
+}
+
+/// Whether the user has paused the run, or it waits at a pause of guided mode. The second happens
+/// on this page after a guided change is retried.
+fn is_paused(cx: &Context) -> bool {
+    cx.run_until.is_some() || (cx.run.went && cx.run.guidance.pause().is_some())
+}
+
+fn toggle_pause(cx: &mut Context) -> Vec<Effect> {
+    if is_paused(cx) {
+        cx.run_until = None;
+        return vec![Effect::Send(RunCommand::Go)];
+    }
+    cx.pause_after_step()
+}

@@ -1,0 +1,175 @@
+//! The summary that stays in the terminal when the screen is closed.
+
+use crate::{
+    base::units,
+    cluster::ClusterName,
+    event::{Finding, Intent, words::number},
+    logic::findings::FindingId,
+    ui::screen::{
+        Model,
+        cluster::{
+            live::{self, findings::application_problems},
+            operations::{self, lab_command},
+        },
+        run::{
+            problems,
+            verification::{VerificationLevel, verification_level},
+            widgets::member_table,
+        },
+    },
+};
+
+/// The summary, with a member table that fits the window.
+pub fn lines(model: &Model) -> Vec<String> {
+    let Some(started) = &model.run.started else { return Vec::new() };
+    let name = &started.cluster;
+
+    if let Some(file) = model.saved_plan() {
+        let plan = model.run.plan.as_deref().unwrap_or_default();
+        return vec![
+            format!("The plan for {name} is saved. Nothing was changed."),
+            format!("  Plan          {file}"),
+            format!("  To run it     quorate up {} --plan {plan}", model.cluster_arg()),
+        ];
+    }
+
+    if let Some(finding) = leftover_lock(model) {
+        return vec![format!("{name} was reset, but {}.", finding.says), finding.remedy.clone()];
+    }
+
+    if model.live.exam().is_some() {
+        return vec![
+            format!("Your exam is not finished, so {name} stays set aside."),
+            continue_line(model),
+        ];
+    }
+    if model.live.awaits_check {
+        return vec![
+            format!("The exam is over, and {name} is starting again."),
+            continue_line(model),
+        ];
+    }
+
+    if started.intent == Intent::Check
+        && let Some(status) = model.run.change_since_verdict()
+        && model.run.has_recovered()
+    {
+        let verdict = format!("{name} is healthy again. {}", live::headline(model, status));
+        return vec![verdict, continue_line(model)];
+    }
+
+    if model.succeeded() {
+        success_summary(model, name)
+    } else {
+        failure_summary(model, name, started.intent)
+    }
+}
+
+/// The warning of a reset that could not remove `cluster.lock`.
+pub(crate) fn leftover_lock(model: &Model) -> Option<&Finding> {
+    model.run.findings.iter().find(|finding| finding.id == FindingId::LockNotRemoved)
+}
+
+fn success_summary(model: &Model, name: &ClusterName) -> Vec<String> {
+    let mut lines = Vec::new();
+    if !model.run.is_routine() {
+        lines = member_table::lines(&model.run, model.window.0.into());
+    }
+    lines.push(model.run.restore_result() + &verdict(model, name));
+    let problems = application_problems(model);
+    lines.extend(problems.iter().map(|problem| format!("{} {}", problem.says, problem.remedy)));
+    lines.extend(model.run.reminders());
+    lines.extend(change_line(model));
+
+    // `scripts/try` prints the next commands itself, since its quorate is not in the PATH.
+    if !model.is_unattended {
+        lines.extend(next_commands(model));
+    }
+    lines
+}
+
+fn verdict(model: &Model, name: &ClusterName) -> String {
+    let total = model.run.nodes.len();
+    let time = model.verdict_time().map(|time| format!(" at {time}")).unwrap_or_default();
+    let duration = units::duration(model.finished_ms.unwrap_or(model.run.ms));
+    match verification_level(&model.run) {
+        VerificationLevel::Healthy | VerificationLevel::Consistent
+            if !application_problems(model).is_empty() =>
+        {
+            format!("{name} is up{time}, but needs attention. Done in {duration}.")
+        }
+        VerificationLevel::Healthy => {
+            format!("{name} is healthy: {total} of {total} members up{time}. Done in {duration}.")
+        }
+        VerificationLevel::Consistent => {
+            format!("{name} is up: {total} of {total} members agree{time}. Done in {duration}.")
+        }
+        VerificationLevel::Unverified => {
+            format!("{name} needs attention: not every member could be checked{time}.")
+        }
+    }
+}
+
+fn next_commands(model: &Model) -> Vec<String> {
+    let first = model.run.nodes.first().map(|n| n.plan.name.to_string()).unwrap_or_default();
+    let cluster_arg = model.cluster_arg();
+    let mut lines = vec![format!("  Open a shell  quorate shell {first} {cluster_arg}")];
+    if model.run.course.is_some() && !model.lab_work().steps.is_empty() {
+        lines.push("  Your report   quorate report last -o report.md".to_owned());
+    }
+
+    if let Some(stop) = lab_command(model, Some("stop"))
+        && let Some(delete) = lab_command(model, Some("delete"))
+    {
+        lines.extend([
+            format!("The {} practice machines are still running.", number(model.run.nodes.len())),
+            continue_line(model),
+            format!("  Shut down     {stop}"),
+            format!("  Remove        {delete}"),
+        ]);
+    } else {
+        lines.push(format!("  Check again   {}", check_command(model)));
+    }
+    lines
+}
+
+fn change_line(model: &Model) -> Option<String> {
+    let status = model.run.change_since_verdict()?;
+    Some(format!("Since then: {}", live::headline(model, status)))
+}
+
+fn continue_line(model: &Model) -> String {
+    format!("  To continue   {}", lab_command(model, None).unwrap_or_else(|| check_command(model)))
+}
+
+fn check_command(model: &Model) -> String {
+    format!("quorate check {}", model.cluster_arg())
+}
+
+fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<String> {
+    let duration = units::duration(model.finished_ms.unwrap_or(model.run.ms));
+    let has_begun = model.run.may_have_changed_nodes();
+    let run_kind = match intent {
+        Intent::Reset => "Reset",
+        Intent::Up if model.run.is_restore() => "Restore",
+        Intent::Up if has_begun && model.resumes_at_verify() => "Setup",
+        Intent::Up if has_begun && model.run.has_existing_cluster() => "Update",
+        Intent::Up if has_begun => "Setup",
+        _ => "Check",
+    };
+
+    let message = if intent == Intent::Check && model.live.hides_cause() {
+        Some("The exercise's fault is not repaired yet.".to_owned())
+    } else {
+        model.failure_message()
+    };
+    let message = message.unwrap_or_else(|| problems::headline(model));
+
+    let mut lines = vec![format!("{run_kind} of {name} ended after {duration}. {message}")];
+    lines.extend(change_line(model));
+    lines.extend([
+        format!("  Changed       {}", problems::describe_changes(model)),
+        format!("  To continue   {}", operations::command(model)),
+    ]);
+    lines
+}

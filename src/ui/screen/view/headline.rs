@@ -1,0 +1,65 @@
+//! The rows above a page's panels: its headline, and at most one more line. Anything longer gets a
+//! panel of its own.
+
+use ratatui::{
+    buffer::Buffer,
+    layout::{Margin, Rect},
+    text::Line,
+};
+
+use super::header::cells;
+use crate::ui::screen::{
+    Model,
+    kit::{
+        layout::split_top,
+        panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
+        row_writer::RowWriter,
+        text,
+        theme::Theme,
+    },
+    lab::predictions::view as prediction,
+};
+
+const MAX_ROWS: usize = 2;
+
+/// Draws into the first rows of `body`, and returns the rest.
+pub(crate) fn draw(model: &Model, theme: &Theme, body: Rect, buf: &mut Buffer) -> Rect {
+    let page = model.current_page();
+    let margin = Margin::new(1, 0);
+    let width = usize::from(body.inner(margin).width);
+    let headline = page.headline(model, theme, width);
+    let spare = MAX_ROWS.saturating_sub(headline.len());
+    let (top, rest) = split_top(body, cells(headline.len()));
+    RowWriter::new(top.inner(margin), buf).lines(headline);
+
+    let rows = extra_rows(model, theme, body, width, "  ");
+    if rows.len() <= spare {
+        let (area, rest) = split_top(rest, cells(rows.len()));
+        prediction::write(model, rows, RowWriter::new(area.inner(margin), buf));
+        return rest;
+    }
+
+    let panel_width = body.width.saturating_sub(FRAME_COLUMNS).into();
+    let rows = extra_rows(model, theme, body, panel_width, "");
+    let (area, rest) = split_top(rest, cells(rows.len()) + FRAME_ROWS);
+    prediction::write(model, rows, Panel::default().draw(theme, area, buf));
+    rest
+}
+
+/// The rows below the headline: a prediction, or else the page's note.
+fn extra_rows(
+    model: &Model,
+    theme: &Theme,
+    body: Rect,
+    width: usize,
+    indent: &str,
+) -> Vec<prediction::Row> {
+    let rows = prediction::rows(model, theme, body, width);
+    if !rows.is_empty() {
+        return rows;
+    }
+
+    let Some(note) = model.current_page().note(model) else { return Vec::new() };
+    let wrapped = text::wrap(&note, width, indent, indent);
+    wrapped.into_iter().map(|row| (Line::from(row), Vec::new())).collect()
+}

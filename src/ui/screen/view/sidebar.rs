@@ -1,0 +1,108 @@
+//! The sidebar: why a step is done, or what to do next. If there is no room for it, `w` shows it
+//! over the page.
+
+use ratatui::{buffer::Buffer, layout::Rect};
+
+use super::header::cells;
+use crate::{
+    cluster::quorum,
+    ui::screen::{
+        Model, Overlay, PageId,
+        kit::{
+            layout::split_top,
+            panel::{FRAME_ROWS, Panel},
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
+        },
+        run::widgets::cluster_panel,
+        wizard::widgets::sketch,
+    },
+};
+
+/// The minimum number of free rows below the sidebar for the cluster's picture to be drawn there.
+const MIN_SPARE_ROWS: u16 = 9;
+
+fn title(model: &Model) -> String {
+    match model.lesson() {
+        Some(step) if model.overlay == Some(Overlay::Why) => step.title().to_owned(),
+        _ => model.current_page().sidebar_title(model),
+    }
+}
+
+/// Draws the sidebar, and below it a picture of the cluster once its members have run.
+pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let rows = Panel::measure(&mut RowWriter::new(area, buf), |writer| {
+        model.current_page().draw_sidebar(model, theme, writer);
+    });
+    let (text, spare) = split_top(area, cells(rows).saturating_add(FRAME_ROWS));
+
+    if model.overlay == Some(Overlay::Why) {
+        return draw(model, theme, RowWriter::new(area, buf));
+    }
+    draw(model, theme, RowWriter::new(text, buf));
+
+    if spare.height < MIN_SPARE_ROWS || !model.current_page().has_picture(model) {
+        return;
+    }
+    let (picture, _) = split_top(spare, cluster_panel::rows(area.width));
+    if model.page == PageId::Welcome {
+        sketch::draw_example(model, theme, &vec![true; model.machine_count()], picture, buf);
+    } else if !model.run.history.moments().is_empty() && !model.live.is_set_aside_for_exam() {
+        cluster_panel::draw(model, theme, picture, buf);
+    }
+}
+
+pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
+    let is_overlay = model.overlay == Some(Overlay::Why);
+    let mut writer = Panel::new(title(model)).active(is_overlay).fill(theme, &mut writer, 0);
+    let content =
+        |writer: &mut RowWriter<'_>| model.current_page().draw_sidebar(model, theme, writer);
+    if is_overlay {
+        model.scroll.draw(&mut writer, content);
+    } else {
+        content(&mut writer);
+    }
+    let key = if model.typing() { "F1" } else { "w" };
+    writer.overflow_hint(theme.more(if is_overlay { "PgDn" } else { key }));
+}
+
+pub(crate) fn paragraphs(writer: &mut RowWriter<'_>, lines: &[String]) {
+    for line in lines {
+        paragraph(writer, line);
+    }
+}
+
+/// Writes a wrapped paragraph. An indented line is treated as code.
+fn paragraph(writer: &mut RowWriter<'_>, line: &str) {
+    if line.is_empty() {
+        writer.blank();
+    } else if line.starts_with("  ") {
+        for line in text::wrap_code(line, writer.width()) {
+            writer.line(line);
+        }
+    } else {
+        writer.paragraph(line);
+    }
+}
+
+/// Sidebar text on why a cluster has an odd number of members.
+pub(crate) fn quorum_help() -> Vec<String> {
+    let mut lines: Vec<String> = vec![
+        "Every member has a copy of all data. A write succeeds once more than half of \
+         the members have it on disk. That majority is the quorum."
+            .to_owned(),
+        String::new(),
+        "  members   needed   can fail".to_owned(),
+    ];
+    for n in [1, 3, 4, 5, 7] {
+        lines.push(format!("  {n:^7}   {:^6}   {:^8}", quorum(n), n - quorum(n)));
+    }
+    lines.push(String::new());
+    lines.push(
+        "Four members can lose only one, the same as three. The fourth just adds a machine that can \
+         break."
+            .to_owned(),
+    );
+    lines
+}

@@ -1,0 +1,273 @@
+//! State of the wizard's Certificates page, which reads a folder of certificates, sorts the files
+//! by content, and checks each certificate against every requirement. Without a folder, quorate
+//! offers those that the nodes have, or creates new ones.
+
+pub mod on_nodes;
+
+use std::path::PathBuf;
+
+use self::on_nodes::NamedFolder;
+use super::nodes::LoginResult;
+use crate::{
+    app::{
+        certificates::sorting::{FolderContents, FolderRequest},
+        new_cluster::Source,
+    },
+    cluster::TlsPaths,
+    pki::{Check, Need, Verdict, sort::Column},
+    ui::screen::{Context, Effect, Job, JobError, kit::field::Field},
+};
+
+/// The table's rows, in order.
+pub const CHECKS: [Check; 8] = [
+    Check::Chain,
+    Check::Key,
+    Check::Dates,
+    Check::Address,
+    Check::Loopback,
+    Check::Server,
+    Check::Client,
+    Check::Strength,
+];
+
+/// The progress of reading the folder.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Folder {
+    /// No folder given: quorate creates the certificates.
+    #[default]
+    Unset,
+    Reading(Box<FolderRequest>),
+    Read(Box<FolderRequest>, Box<FolderContents>),
+    Failed(Box<FolderRequest>, JobError),
+}
+
+/// Where the user wants the certificates to come from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Origin {
+    NewCa,
+    Files,
+    CompanyCa,
+    Nodes,
+}
+
+/// What the page shows.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum View {
+    /// The list of each [`Origin`].
+    #[default]
+    Origins,
+    /// The field for a folder, and the checks of its files.
+    Folder,
+    /// The certificates that are on the nodes.
+    Found,
+}
+
+#[derive(Clone, Debug)]
+pub struct State {
+    pub view: View,
+    /// `None` until the user moves the selection.
+    pub origin: Option<Origin>,
+    pub folder_field: Field,
+    pub folder: Folder,
+    /// Where the signing requests were saved.
+    pub requests: Option<PathBuf>,
+    pub on_nodes: on_nodes::State,
+}
+
+impl Default for State {
+    fn default() -> Self {
+        Self {
+            view: View::default(),
+            origin: None,
+            folder_field: Field::new("").path(),
+            folder: Folder::default(),
+            requests: None,
+            on_nodes: on_nodes::State::default(),
+        }
+    }
+}
+
+impl State {
+    /// The folder as typed; empty if the user has chosen other certificates since.
+    pub fn chosen_folder(&self) -> &str {
+        let is_chosen = match self.origin {
+            Some(Origin::Files | Origin::CompanyCa) => true,
+            Some(Origin::Nodes) => self.on_nodes.named.is_some(),
+            Some(Origin::NewCa) | None => false,
+        };
+        if is_chosen { self.folder_field.text() } else { "" }
+    }
+
+    pub(crate) fn restore_folder(&mut self, folder: &str) {
+        self.folder_field.set(folder);
+        if !folder.is_empty() {
+            self.origin = Some(Origin::Files);
+            self.view = View::Folder;
+        }
+    }
+
+    fn fail(&mut self, request: Box<FolderRequest>, error: JobError) {
+        self.folder_field.error = Some(error.to_string());
+        self.folder = Folder::Failed(request, error);
+    }
+}
+
+/// The folder's contents, once it has been read.
+pub fn folder_contents(cx: &Context) -> Option<&FolderContents> {
+    match &cx.answers.certificates.folder {
+        Folder::Read(_, contents) => Some(contents),
+        _ => None,
+    }
+}
+
+/// The number of failed cells and of warnings. A member without a certificate fails every check.
+pub fn count_problems(contents: &FolderContents) -> (usize, usize) {
+    let cells = |column: &Column, verdict| {
+        let matching = column.rows.iter().filter(|row| row.verdict == verdict).count();
+        let missing = column.rows.is_empty() && verdict == Verdict::Wrong;
+        if missing { CHECKS.len() } else { matching }
+    };
+    let total = |verdict| contents.columns.iter().map(|column| cells(column, verdict)).sum();
+    (total(Verdict::Wrong), total(Verdict::Look))
+}
+
+/// Whether every member's certificate has `localhost` and 127.0.0.1, as generated ones do.
+pub fn have_loopback_names(cx: &Context) -> bool {
+    if let Some(offer) = cx.answers.certificates.on_nodes.accepted() {
+        return offer.pairs.iter().all(|pair| pair.verdict(Check::Loopback) == Some(Verdict::Ok));
+    }
+
+    let has_them = |column: &Column| {
+        column.cell(Check::Loopback).is_some_and(|cell| cell.verdict == Verdict::Ok)
+    };
+    match &cx.answers.certificates.folder {
+        Folder::Unset => true,
+        Folder::Read(_, contents) => contents.columns.iter().all(has_them),
+        Folder::Reading(_) | Folder::Failed(..) => false,
+    }
+}
+
+/// Where the cluster's certificates come from.
+///
+/// # Errors
+/// A sentence saying why the wizard cannot continue yet.
+pub fn source(cx: &Context) -> Result<Source, String> {
+    if let Some(offer) = cx.answers.certificates.on_nodes.accepted() {
+        return Ok(Source::OnNodes(Box::new(offer.clone())));
+    }
+    match &cx.answers.certificates.folder {
+        Folder::Unset => Ok(Source::Generated),
+        Folder::Reading(_) => Err("The folder is being read.".to_owned()),
+        Folder::Failed(_, error) => Err(error.to_string()),
+        Folder::Read(_, contents) => match count_problems(contents) {
+            (0, _) => Ok(match &contents.in_place {
+                Some(paths) => Source::InPlace(paths.clone()),
+                None => Source::Imported(contents.saved_paths.clone()),
+            }),
+            (failures, _) => {
+                Err(format!("{failures} ✗ to fix first. The cluster would not run like this."))
+            }
+        },
+    }
+}
+
+/// The paths as written in the cluster file; bare names are files next to it.
+pub fn paths(source: &Source) -> TlsPaths {
+    match source {
+        Source::InPlace(paths) | Source::Imported(paths) => paths.clone(),
+        Source::OnNodes(offer) => offer.paths.clone(),
+        Source::Generated => TlsPaths {
+            ca: "ca.pem".into(),
+            cert: "kubernetes.pem".into(),
+            key: "kubernetes-key.pem".into(),
+        },
+    }
+}
+
+/// Called when the page opens: reads the folder or looks on the nodes, unless that was done for the
+/// same members.
+pub(crate) fn on_open(cx: &mut Context) -> Vec<Effect> {
+    if cx.answers.certificates.view == View::Folder {
+        read_if_changed(cx)
+    } else {
+        on_nodes::refresh(cx)
+    }
+}
+
+/// Reads the folder, unless its contents are known or on their way.
+pub(crate) fn read_if_changed(cx: &mut Context) -> Vec<Effect> {
+    match &cx.answers.certificates.folder {
+        Folder::Reading(last) | Folder::Read(last, _)
+            if folder_request(cx).as_ref() == Some(last) =>
+        {
+            Vec::new()
+        }
+        _ => read(cx),
+    }
+}
+
+/// Reads the folder, if one is given.
+pub(crate) fn read(cx: &mut Context) -> Vec<Effect> {
+    cx.answers.certificates.on_nodes.turn_off();
+    let Some(request) = folder_request(cx) else {
+        cx.answers.certificates.folder = Folder::Unset;
+        return Vec::new();
+    };
+    cx.answers.certificates.folder = Folder::Reading(Box::new(request.clone()));
+    cx.answers.certificates.folder_field.error = None;
+
+    match NamedFolder::parse(cx, &request.folder) {
+        Some(named) => on_nodes::start(cx, Some(named)),
+        None => vec![Effect::Job(Job::ReadFolder(Box::new(request)))],
+    }
+}
+
+pub(crate) fn folder_request(cx: &Context) -> Option<FolderRequest> {
+    let folder = cx.answers.certificates.folder_field.text().to_owned();
+    if folder.is_empty() {
+        return None;
+    }
+
+    let members = cx.answers.nodes.members().unwrap_or_default();
+    let needs = members.into_iter().map(|(name, address)| {
+        let clock_ahead_s = match cx.answers.nodes.logins.get(&address) {
+            Some(LoginResult::LoggedIn { facts: Some(facts), .. }) => facts.ahead_ms / 1000,
+            _ => 0,
+        };
+        (Need::member(name, address.ip()), clock_ahead_s)
+    });
+    let cluster_dir = cx.answers.etcd.folder().to_owned();
+    Some(FolderRequest { folder, cluster_dir, needs: needs.collect() })
+}
+
+/// Takes the result of reading a folder, unless a newer request has replaced it. If this computer
+/// has no certificates there, the user may mean a folder on the nodes.
+pub(crate) fn on_folder_read(
+    cx: &mut Context,
+    request: FolderRequest,
+    result: Result<FolderContents, JobError>,
+) -> Vec<Effect> {
+    let state = &mut cx.answers.certificates;
+    if !matches!(&state.folder, Folder::Reading(pending) if **pending == request) {
+        return Vec::new();
+    }
+
+    let named = NamedFolder { node: None, path: request.folder.clone() };
+    let has_any = result.as_ref().is_ok_and(|contents| contents.counts.leaves > 0);
+    match result {
+        Ok(contents) => {
+            state.folder = Folder::Read(Box::new(request), Box::new(contents));
+        }
+        Err(error) => state.fail(Box::new(request), error),
+    }
+
+    if has_any { Vec::new() } else { on_nodes::start(cx, Some(named)) }
+}
+
+/// Reports where the signing requests were saved, or why they were not.
+pub(crate) fn on_csrs_written(cx: &mut Context, result: Result<PathBuf, JobError>) {
+    match result {
+        Ok(folder) => cx.answers.certificates.requests = Some(folder),
+        Err(error) => cx.notice = Some(format!("Cannot write the requests: {error}.")),
+    }
+}

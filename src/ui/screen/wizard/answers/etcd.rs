@@ -1,0 +1,307 @@
+//! State of the wizard's etcd page: the cluster settings, the machines' surveys, and the predicted
+//! IDs.
+
+mod machines;
+pub mod purpose;
+mod setting;
+mod stored;
+pub mod version;
+
+use std::path::PathBuf;
+
+pub use self::{
+    machines::{Machine, SurveyState, SurveySummary, machines, package_version, warnings},
+    purpose::Purpose,
+    setting::Setting,
+};
+use super::{certificates, clients};
+use crate::{
+    app::new_cluster::{NewCluster, SaveError, Source},
+    cluster::{
+        self, Cluster, Identity, Member,
+        backup::BackupPolicy,
+        file::DATA_DIR,
+        releases::{self, Feature},
+    },
+    logic::{side_ports, spec::Application, steps::verify::history::AUTO_COMPACTION},
+    ui::screen::{
+        Choice, Context, Destination, Dialog, Effect, Exit, Job, MenuItem, PageId,
+        kit::field::Field,
+    },
+};
+
+const LAB_NAME: &str = "icc-etcd";
+const LAB_TOKEN: &str = "etcd-cluster-0";
+
+#[derive(Clone, Debug)]
+pub struct State {
+    purpose: Purpose,
+    /// Whether the purpose is more than the default, so that nothing else is proposed.
+    pub(super) has_purpose: bool,
+    /// The release to propose. A draft keeps the one that it was begun with.
+    recommended: cluster::EtcdVersion,
+    /// In the order of [`Setting`].
+    fields: [Field; Setting::ALL.len()],
+    /// Part of the default token, so that it differs from an older cluster's with the same name.
+    year: Option<i16>,
+    /// A machine cannot install the distribution's package.
+    avoids_package: bool,
+}
+
+impl Default for State {
+    fn default() -> Self {
+        let mut state = Self {
+            purpose: Purpose::Application(Application::Kubernetes),
+            has_purpose: false,
+            recommended: releases::RECOMMENDED,
+            fields: Setting::ALL.map(|setting| match setting {
+                Setting::Folder | Setting::Source => Field::suggested("").path(),
+                Setting::DataDir => Field::suggested(DATA_DIR),
+                _ => Field::suggested(""),
+            }),
+            year: None,
+            avoids_package: false,
+        };
+        state.suggest_name(LAB_NAME);
+        state
+    }
+}
+
+impl State {
+    pub fn field(&self, setting: Setting) -> &Field {
+        &self.fields[setting as usize]
+    }
+
+    pub fn field_mut(&mut self, setting: Setting) -> &mut Field {
+        &mut self.fields[setting as usize]
+    }
+
+    pub fn text(&self, setting: Setting) -> &str {
+        self.field(setting).text()
+    }
+
+    /// The folder for the cluster file, as typed.
+    pub fn folder(&self) -> &str {
+        self.text(Setting::Folder)
+    }
+
+    /// The data directory on the nodes, as typed.
+    pub fn data_dir(&self) -> &str {
+        self.text(Setting::DataDir)
+    }
+
+    pub fn purpose(&self) -> Purpose {
+        self.purpose
+    }
+
+    pub fn set_purpose(&mut self, purpose: Purpose) {
+        self.purpose = purpose;
+        self.has_purpose = true;
+        self.update_defaults();
+    }
+
+    /// Names the cluster, unless the user has done that.
+    pub fn suggest_name(&mut self, name: &str) {
+        self.field_mut(Setting::Name).suggest(name);
+        self.update_defaults();
+    }
+
+    /// The etcd version, its source and the backup schedule. A source folder stays as typed.
+    ///
+    /// # Errors
+    /// Returns the first validation error, as a message for the user.
+    pub fn etcd(&self) -> Result<cluster::Etcd, String> {
+        let backup = setting::parse_backups(self.text(Setting::Backups))?;
+        let mut etcd = cluster::Etcd { backup, ..version::etcd(self)? };
+        if purpose::is_lab(self) {
+            etcd.settings.clear();
+        } else if purpose::compacting_application(self).is_none() {
+            let (flag, value) = AUTO_COMPACTION;
+            etcd.settings.insert(flag.to_owned(), value.to_owned());
+        }
+        Ok(etcd)
+    }
+
+    /// Returns the default state, keeping the year in the proposed token.
+    #[must_use]
+    pub fn defaults(&self) -> Self {
+        let mut state = Self::default();
+        state.propose_token(self.year);
+        state
+    }
+
+    /// Sets the token to `NAME-YEAR`, unless the user has typed another one.
+    pub fn propose_token(&mut self, year: Option<i16>) {
+        self.year = year;
+        self.update_defaults();
+    }
+
+    /// Lets the fields that the user has not touched follow the name and the purpose.
+    pub(crate) fn update_defaults(&mut self) {
+        let name = self.text(Setting::Name).to_owned();
+        let is_lab = self.purpose == Purpose::Lab;
+        let token = match self.year {
+            _ if is_lab => LAB_TOKEN.to_owned(),
+            Some(year) => format!("{name}-{year}"),
+            None => name.clone(),
+        };
+        // etcd's maintainers support none of the versions that distributions package.
+        let version = if is_lab && !self.avoids_package {
+            version::PACKAGE.to_owned()
+        } else {
+            self.recommended.to_string()
+        };
+        let schedule = if is_lab { String::new() } else { BackupPolicy::default().schedule };
+
+        self.field_mut(Setting::Folder).suggest(&format!("./{name}"));
+        self.field_mut(Setting::Token).suggest(&token);
+        self.field_mut(Setting::Version).suggest(&version);
+        self.field_mut(Setting::Backups).suggest(&schedule);
+    }
+}
+
+/// The cluster that the answers describe.
+///
+/// # Errors
+/// Returns the first validation error, as a message for the user.
+pub fn cluster(cx: &Context) -> Result<Cluster, String> {
+    let state = &cx.answers.etcd;
+    let members = cx.answers.nodes.members()?;
+    let name = setting::parse_name(state.text(Setting::Name))?;
+    let token = setting::parse_token(state.text(Setting::Token))?;
+    let login = cx.answers.access.login();
+    let data_dir = setting::parse_data_dir(state.data_dir())?;
+    Setting::Folder.check(cx)?;
+
+    // The Certificates page reports what is wrong with its folder.
+    let source = certificates::source(cx).unwrap_or(Source::Generated);
+    let members = members.into_iter().map(|(name, address)| {
+        let target = cx.answers.nodes.ssh_target(&name, cx.answers.access.user());
+        Member { name, address, login: target.login, ssh_host: target.host }
+    });
+    Ok(Cluster {
+        name,
+        token,
+        login,
+        tls: certificates::paths(&source),
+        data_dir,
+        members: members.collect(),
+    })
+}
+
+/// The `[etcd]` section of the new cluster file. It restricts the peer port to certificates for
+/// `localhost` only if that cannot lock out a member: every etcd must support the flag, and every
+/// member's certificate must have that name.
+///
+/// # Errors
+/// See [`State::etcd`].
+pub fn section(cx: &Context, cluster: &Cluster) -> Result<cluster::Etcd, String> {
+    let mut etcd = cx.answers.etcd.etcd()?;
+    if purpose::is_lab(&cx.answers.etcd) {
+        return Ok(etcd);
+    }
+
+    let has_flag = match etcd.version {
+        Some(version) => version.has(Feature::PeerAllowedHostname),
+        None => machines::all_surveyed(cx, side_ports::package_can_close_peer_port),
+    };
+    side_ports::add_defaults(&mut etcd, cluster, has_flag && certificates::have_loopback_names(cx));
+    Ok(etcd)
+}
+
+/// The cluster's name, or "a cluster" if it has none yet.
+pub fn name(cx: &Context) -> &str {
+    match cx.answers.etcd.text(Setting::Name) {
+        "" => "a cluster",
+        name => name,
+    }
+}
+
+/// The IDs that etcd will give the cluster and its members, if the answers are valid.
+pub fn predict_ids(cx: &Context) -> Option<Identity> {
+    cluster(cx).ok().map(|cluster| Identity::predict(&cluster))
+}
+
+/// Saves the cluster, or shows the first validation error.
+pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
+    if cx.answers.certificates.on_nodes.is_fetching {
+        return Vec::new();
+    }
+
+    match new_cluster(cx) {
+        Ok(answers) => {
+            cx.answers.certificates.on_nodes.is_fetching =
+                matches!(answers.source, Source::OnNodes(_));
+            vec![Effect::Job(Job::Save { answers: Box::new(answers), move_aside: false })]
+        }
+        Err(message) => {
+            cx.notice = Some(message);
+            Vec::new()
+        }
+    }
+}
+
+/// All answers, or the first validation error.
+fn new_cluster(cx: &Context) -> Result<NewCluster, String> {
+    let cluster = cluster(cx)?;
+    let etcd = section(cx, &cluster)?;
+    let source = certificates::source(cx)?;
+    let firewall = clients::policy(cx)?;
+
+    let state = &cx.answers.etcd;
+    Ok(NewCluster {
+        cluster,
+        etcd,
+        used_for: purpose::current(state),
+        is_lab: purpose::is_lab(state),
+        firewall,
+        folder: state.folder().to_owned(),
+        source,
+    })
+}
+
+/// What Enter does on the wizard's last page.
+pub(crate) fn describe_saving(cx: &Context) -> String {
+    if cx.answers.certificates.on_nodes.is_fetching {
+        return "Copying the certificates and keys to this computer.".to_owned();
+    }
+    let folder = cx.answers.etcd.folder().trim_end_matches('/');
+    format!("Enter saves {folder}/cluster.toml, then checks the machines.")
+}
+
+/// Saves the cluster and moves the existing file aside, or else asks for another folder.
+pub(crate) fn on_file_exists(cx: &mut Context, choice: Choice) -> Vec<Effect> {
+    if choice != Choice::MoveAside {
+        return reject(cx, Setting::Folder, "This folder has another cluster file.".to_owned());
+    }
+
+    let mut effects = save(cx);
+    for effect in &mut effects {
+        if let Effect::Job(Job::Save { move_aside, .. }) = effect {
+            *move_aside = true;
+        }
+    }
+    effects
+}
+
+pub(crate) fn on_saved(cx: &mut Context, result: Result<PathBuf, SaveError>) -> Vec<Effect> {
+    cx.answers.certificates.on_nodes.is_fetching = false;
+    match result {
+        Ok(file) => {
+            cx.menu_choice = Some(MenuItem::NewCluster(file));
+            return vec![Effect::Exit(Exit::MenuChoice)];
+        }
+        Err(SaveError::Exists { file }) => cx.dialogs.push_back(Dialog::move_aside(file)),
+        Err(SaveError::Release(message)) if matches!(cx.page, PageId::Etcd | PageId::Clients) => {
+            return reject(cx, Setting::Source, message);
+        }
+        Err(SaveError::Release(message) | SaveError::Other(message)) => cx.notice = Some(message),
+    }
+    Vec::new()
+}
+
+/// Opens the form of the settings, with `message` under a field.
+pub(crate) fn reject(cx: &mut Context, setting: Setting, message: String) -> Vec<Effect> {
+    cx.answers.etcd.field_mut(setting).error = Some(message);
+    vec![Effect::Open(Destination::Page(PageId::Settings))]
+}

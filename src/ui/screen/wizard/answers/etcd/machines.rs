@@ -1,0 +1,207 @@
+//! The etcd page's table of machines, built from their surveys, and the warnings about them.
+
+use std::collections::BTreeMap;
+
+use super::{cluster, purpose, version};
+pub use crate::logic::record::wizard::SurveySummary;
+use crate::{
+    cluster::{
+        Address, Cluster, Etcd, EtcdVersion, Identity, MemberName, etcd::Source, kubeadm, url_login,
+    },
+    event::{Severity, observation::room, words::count},
+    logic::{
+        findings::Diagnosis,
+        steps::preflight::cross_node,
+        survey::{Facts, facts::Data},
+    },
+    ui::screen::{
+        Context,
+        wizard::answers::nodes::{self, LoginResult},
+    },
+};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Machine<'a> {
+    pub name: MemberName,
+    pub survey: SurveyState<'a>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SurveyState<'a> {
+    Pending,
+    /// The survey is unavailable, for the given reason.
+    Unknown(&'a str),
+    Done(Box<SurveySummary>),
+}
+
+/// One entry per valid row, in row order.
+pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
+    let members = cx.answers.nodes.valid_members();
+
+    let login = |address: Address| cx.answers.nodes.logins.get(&address);
+    let surveys = members.iter().filter_map(|(_, address)| facts(login(*address)?));
+    let median_ms = cross_node::median_ahead_ms(surveys).unwrap_or_default();
+    let identity = cluster(cx).ok().map(|cluster| Identity::predict(&cluster));
+
+    members
+        .into_iter()
+        .map(|(name, address)| {
+            if let Some(survey) = cx.run.wizard.as_ref().and_then(|logged| logged.survey(address)) {
+                return Machine { name, survey: SurveyState::Done(Box::new(survey.clone())) };
+            }
+            let survey = match login(address) {
+                None | Some(LoginResult::Pending) => SurveyState::Pending,
+                Some(LoginResult::Failed { reason, .. }) => SurveyState::Unknown(reason),
+                Some(LoginResult::LoggedIn { facts: None, .. }) => {
+                    SurveyState::Unknown("no answer")
+                }
+                Some(LoginResult::LoggedIn { facts: Some(facts), .. }) => SurveyState::Done(
+                    Box::new(summarize(&name, facts, median_ms, identity.as_ref())),
+                ),
+            };
+            Machine { name, survey }
+        })
+        .collect()
+}
+
+/// Why some machine cannot install the distribution's etcd package, as a sentence.
+pub(super) fn package_obstacle(cx: &Context) -> Option<String> {
+    let members = cx.answers.nodes.members().unwrap_or_default();
+    let mut surveys =
+        members.iter().filter_map(|(_, address)| facts(cx.answers.nodes.logins.get(address)?));
+    let reason = surveys.find_map(|facts| {
+        if facts.obstacles.lacks_apt {
+            return Some("Without apt".to_owned());
+        }
+        if facts.package.is_some() {
+            return None;
+        }
+        let restriction = facts.obstacles.restrictions.packages?;
+        Some(format!("Because {restriction}"))
+    })?;
+    Some(format!("{reason}, etcd has to be an upstream release."))
+}
+
+/// Whether every machine was surveyed, and passes the `test`.
+pub(super) fn all_surveyed(cx: &Context, test: fn(&Facts) -> bool) -> bool {
+    let passes = |address| cx.answers.nodes.logins.get(address).and_then(facts).is_some_and(test);
+    let members = cx.answers.nodes.members().unwrap_or_default();
+    members.iter().all(|(_, address)| passes(address))
+}
+
+fn facts(login: &LoginResult) -> Option<&Facts> {
+    match login {
+        LoginResult::LoggedIn { facts, .. } => facts.as_deref(),
+        _ => None,
+    }
+}
+
+fn summarize(
+    name: &MemberName,
+    facts: &Facts,
+    median_ms: i64,
+    identity: Option<&Identity>,
+) -> SurveySummary {
+    let offset_ms = facts.ahead_ms - median_ms;
+    let (existing, foreign) = existing_etcd(name, facts, identity);
+    SurveySummary {
+        system: facts.system(),
+        etcd: match (facts.installed, facts.offered) {
+            (Some(version), _) => format!("{version} here"),
+            (None, Some(version)) => version.to_string(),
+            (None, None) if facts.obstacles.lacks_apt => "no apt".to_owned(),
+            (None, None) if !facts.has_apt_lists => "no lists yet".to_owned(),
+            (None, None) => "no etcd".to_owned(),
+        },
+        free: facts.disk.as_ref().map_or_else(|| "?".to_owned(), |(kib, _)| room(kib << 10)),
+        clock: format!("{}.{} s", offset_ms.abs() / 1000, offset_ms.abs() % 1000 / 100),
+        skewed: offset_ms.abs() > 1000,
+        firewall: facts.firewall.as_ref().map(|firewall| firewall.tool.clone()),
+        existing,
+        foreign,
+    }
+}
+
+/// Returns a label for any etcd already on the machine, and whether that etcd is foreign: it runs
+/// or has data, but is not known to be the planned member.
+fn existing_etcd(name: &MemberName, facts: &Facts, identity: Option<&Identity>) -> (String, bool) {
+    let is_running = facts.etcd_runs();
+    match (&facts.data, identity) {
+        (Some(Data::Member(member, cluster)), Some(planned)) => {
+            let same = *cluster == planned.cluster && planned.members.get(name) == Some(member);
+            if same {
+                (format!("this member{}", if is_running { ", up" } else { "" }), false)
+            } else {
+                ("another cluster".to_owned(), true)
+            }
+        }
+        (Some(_), _) => ("data".to_owned(), true),
+        (None, _) if is_running => ("running".to_owned(), true),
+        (None, _) if facts.installed.is_some() => ("installed".to_owned(), false),
+        (None, _) => ("not installed".to_owned(), false),
+    }
+}
+
+/// What is wrong with the machines, or with the version for them.
+pub fn warnings(cx: &Context) -> Vec<String> {
+    let Ok(cluster) = cluster(cx) else { return Vec::new() };
+    let state = &cx.answers.etcd;
+
+    let mut warnings = Vec::new();
+    if let Ok(Etcd { source: Source::Mirror(url), .. }) = state.etcd() {
+        warnings.extend(url_login::commit_warning("cluster.toml", &url).map(|clause| clause + "."));
+    }
+    if let Ok(release) = version::release(state)
+        && let Some(version) = release.or_else(|| package_version(cx))
+        && purpose::is_for_kubeadm(state)
+        && !kubeadm::accepts(version)
+    {
+        warnings.push(format!(
+            "kubeadm would refuse etcd {version}; it needs {} or newer.",
+            kubeadm::OLDEST
+        ));
+    }
+    if purpose::is_lab(state) {
+        warnings.extend(package_obstacle(cx));
+    }
+
+    warnings.extend(cross_node_warnings(&cluster, surveys(cx, &cluster)));
+    let total = cluster.members.len();
+    if total % 2 == 0 || total < 3 {
+        warnings.push(format!("{}: {}.", count(total, "member"), nodes::describe_tolerance(total)));
+    }
+    warnings
+}
+
+/// The facts of each member whose machine has been surveyed.
+fn surveys(cx: &Context, cluster: &Cluster) -> BTreeMap<MemberName, Facts> {
+    let surveys = cluster.members.iter().filter_map(|member| {
+        let facts = facts(cx.answers.nodes.logins.get(&member.address)?)?;
+        Some((member.name.clone(), facts.clone()))
+    });
+    surveys.collect()
+}
+
+/// The version of the distribution's package, if all machines have or offer the same one.
+pub fn package_version(cx: &Context) -> Option<EtcdVersion> {
+    let mut versions = cx.answers.nodes.valid_members().into_iter().map(|(_, address)| {
+        let facts = facts(cx.answers.nodes.logins.get(&address)?)?;
+        facts.installed.or(facts.offered)
+    });
+    let first = versions.next()??;
+    versions.all(|version| version == Some(first)).then_some(first)
+}
+
+fn cross_node_warnings(cluster: &Cluster, surveys: BTreeMap<MemberName, Facts>) -> Vec<String> {
+    let surveyed = surveys.into_iter().map(|(name, facts)| (name, facts.into())).collect();
+    let diagnoses = cross_node::check_across_nodes(cluster, &surveyed);
+
+    let warnings = diagnoses.iter().map(Diagnosis::finding).map(|finding| {
+        let remedy = match finding.severity {
+            Severity::Stop => "Fix this before you continue.".to_owned(),
+            Severity::Look => finding.remedy,
+        };
+        format!("{} {remedy}", finding.says)
+    });
+    warnings.collect()
+}

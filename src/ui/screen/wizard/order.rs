@@ -1,0 +1,96 @@
+//! The order of the wizard's pages, and moving between them.
+//!
+//! Pages with nothing to ask are skipped. Going back reaches Access anyway, and loses no answer.
+
+use super::answers::{access, certificates, clients, etcd, nodes};
+use crate::ui::screen::{Context, Effect, OpenedFrom, PageId, frame::breadcrumbs::StepStatus};
+
+/// The pages between Welcome and Review, in order, with their breadcrumb labels.
+pub(crate) const PAGES: &[(PageId, &str)] = &[
+    (PageId::Nodes, "Nodes"),
+    (PageId::Access, "Access"),
+    (PageId::Certificates, "Certificates"),
+    (PageId::Etcd, "etcd"),
+    (PageId::Clients, "Clients"),
+];
+
+/// Whether the current page belongs to the wizard, including its final review.
+pub(crate) fn is_open(cx: &Context) -> bool {
+    let in_review = cx.page == PageId::Review && cx.capabilities.back == Some(OpenedFrom::Pages);
+    in_review || page_index(cx.page).is_some()
+}
+
+/// The wizard skips pages that need no input.
+fn needs_input(cx: &Context, page: PageId) -> bool {
+    match page {
+        PageId::Access => access::is_unfinished(cx),
+        PageId::Clients => clients::is_asked(cx),
+        _ => true,
+    }
+}
+
+/// The page's index in `PAGES`.
+pub(crate) fn page_index(page: PageId) -> Option<usize> {
+    let page = match page {
+        PageId::HostKeys => PageId::Access,
+        PageId::Settings => PageId::Etcd,
+        page => page,
+    };
+    PAGES.iter().position(|(p, _)| *p == page)
+}
+
+pub(crate) fn go_to(cx: &mut Context, page: PageId) -> Vec<Effect> {
+    if page == PageId::Certificates {
+        cx.answers.certificates.on_nodes.has_seen_access = access::is_open(cx);
+    }
+    cx.page = page;
+    if page == PageId::Access {
+        return access::open(cx);
+    }
+    // Logins are tried as soon as there are rows; rows already tried are skipped.
+    let mut effects = nodes::start_logins(cx);
+    if page == PageId::Certificates {
+        effects.extend(certificates::on_open(cx));
+    }
+    effects
+}
+
+/// Opens the next page with something to ask; after the last one, saves the cluster.
+pub(crate) fn go_forward(cx: &mut Context) -> Vec<Effect> {
+    let from = page_index(cx.page).map_or(0, |index| index + 1);
+    let mut after = PAGES.iter().skip(from).map(|(page, _)| *page);
+    match after.find(|page| needs_input(cx, *page)) {
+        Some(page) => go_to(cx, page),
+        None => etcd::save(cx),
+    }
+}
+
+/// Opens the previous page, or Welcome if there is none.
+pub(crate) fn go_back(cx: &mut Context) -> Vec<Effect> {
+    let to = page_index(cx.page).unwrap_or_default();
+    let mut before = PAGES.iter().take(to).rev().map(|(page, _)| *page);
+    match before.find(|page| *page == PageId::Access || needs_input(cx, *page)) {
+        Some(PageId::Access) => return access::reopen(cx),
+        Some(page) => cx.page = page,
+        None => cx.page = PageId::Welcome,
+    }
+    Vec::new()
+}
+
+/// The wizard's steps and their status. Access is done once every login works.
+pub(crate) fn breadcrumbs(cx: &Context) -> Vec<(StepStatus, &'static str)> {
+    let after = [(PageId::Review, "Review"), (PageId::Run, "Run")];
+    let mut pages: Vec<_> = PAGES.iter().copied().chain(after).collect();
+    pages.retain(|(page, _)| *page != PageId::Clients || cx.page == *page || clients::is_asked(cx));
+    let step =
+        page_index(cx.page).and_then(|index| PAGES.get(index)).map_or(cx.page, |step| step.0);
+    let current = pages.iter().position(|(page, _)| *page == step).unwrap_or_default();
+
+    let rows = access::rows(cx);
+    let is_logged_in = rows.iter().all(|row| row.address.is_none() || row.is_logged_in());
+    let status = |index: usize, page: PageId| match StepStatus::for_index(index, current) {
+        StepStatus::Done if page == PageId::Access && !is_logged_in => StepStatus::Pending,
+        status => status,
+    };
+    pages.into_iter().enumerate().map(|(index, (page, name))| (status(index, page), name)).collect()
+}

@@ -1,0 +1,209 @@
+//! The page for certificates: new ones that quorate creates, or your own from a folder or the nodes.
+
+mod actions;
+mod checks;
+mod folder;
+mod found;
+mod origins;
+
+use ratatui::buffer::Buffer;
+
+use crate::{
+    runtime::fetch::search::{SearchRequest, SearchResult},
+    ui::screen::{
+        Context, Effect, Exit, KeyHint, Overlay, Page,
+        frame::form::{Form, controls::Controls, focus::Focus, view::FormView},
+        kit::{field::Field, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
+        view::{question::Question, sidebar},
+        wizard::answers::certificates::{self, Folder, Origin, View, on_nodes},
+    },
+};
+
+#[derive(Debug, Default)]
+pub struct Certificates {
+    focus: Focus<Item>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Item {
+    Origin(Origin),
+    Folder,
+    /// The first button of each view.
+    Continue,
+    Details,
+    Request,
+    Reload,
+}
+
+impl Certificates {
+    pub(crate) fn on_searched(
+        &self,
+        cx: &mut Context,
+        request: Box<SearchRequest>,
+        result: SearchResult,
+    ) -> Vec<Effect> {
+        self.follow_view(cx, |cx| on_nodes::on_searched(cx, request, result))
+    }
+
+    /// Runs `action`. If that leaves the view, the next one starts at its initial control.
+    fn follow_view(
+        &self,
+        cx: &mut Context,
+        action: impl FnOnce(&mut Context) -> Vec<Effect>,
+    ) -> Vec<Effect> {
+        let view = cx.answers.certificates.view;
+        let effects = action(cx);
+        let leaves_page = effects.iter().any(|effect| matches!(effect, Effect::Open(_)));
+        if leaves_page || cx.answers.certificates.view != view {
+            self.focus.reset();
+        }
+        effects
+    }
+}
+
+impl Form for Certificates {
+    type Id = Item;
+
+    fn controls(&self, cx: &Context) -> Controls<Item> {
+        let state = &cx.answers.certificates;
+        let controls = match state.view {
+            View::Origins => origins::controls(state),
+            View::Folder => folder::controls(),
+            View::Found => found::controls(state),
+        };
+        controls.back().stepwise()
+    }
+
+    fn focus(&self) -> &Focus<Item> {
+        &self.focus
+    }
+
+    fn field<'a>(&'a mut self, cx: &'a mut Context, item: &Item) -> Option<&'a mut Field> {
+        (*item == Item::Folder).then_some(&mut cx.answers.certificates.folder_field)
+    }
+
+    /// Drops the results for the previous text, including those that are still to come.
+    fn on_edit(&mut self, cx: &mut Context, _: &Item) -> Vec<Effect> {
+        cx.answers.certificates.folder = Folder::Unset;
+        cx.answers.certificates.on_nodes.turn_off();
+        Vec::new()
+    }
+
+    fn commit(&mut self, cx: &mut Context, _: &Item) -> Result<Vec<Effect>, String> {
+        Ok(certificates::read_if_changed(cx))
+    }
+
+    fn on_select(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+        let state = &mut cx.answers.certificates;
+        if state.view == View::Origins {
+            state.on_nodes.continues_if_empty = false;
+            state.origin = Some(if let Item::Origin(origin) = item {
+                *origin
+            } else {
+                origins::selected(state)
+            });
+        }
+        Vec::new()
+    }
+
+    fn on_pick(&mut self, cx: &mut Context, index: usize) {
+        cx.answers.certificates.on_nodes.shown = index;
+        cx.answers.certificates.on_nodes.is_accepted = false;
+    }
+
+    fn activate(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+        self.follow_view(cx, |cx| match item {
+            Item::Origin(origin) => actions::choose(cx, *origin),
+            Item::Folder | Item::Continue => actions::proceed(cx),
+            Item::Request => actions::request(cx),
+            Item::Reload => {
+                self.focus.reset();
+                certificates::read(cx)
+            }
+            Item::Details => {
+                cx.open_overlay(Overlay::Why);
+                Vec::new()
+            }
+        })
+    }
+}
+
+impl Page for Certificates {
+    fn question(&self, cx: &Context) -> Option<Question> {
+        let state = &cx.answers.certificates;
+        Some(match state.view {
+            View::Origins => origins::question(cx),
+            View::Folder => Question::new("Which folder has the certificates?"),
+            View::Found => found::question(&state.on_nodes),
+        })
+    }
+
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let state = &cx.answers.certificates;
+        let mut key_hints = match state.view {
+            View::Origins => {
+                vec![KeyHint::new(&[Command::Enter], "continue"), KeyHint::arrows_up_down("choose")]
+            }
+            View::Folder => return folder::key_hints(cx, self.focused(cx)),
+            View::Found => found::key_hints(&state.on_nodes, self.focused(cx)),
+        };
+        key_hints.extend([
+            KeyHint::new(&[Command::Why], "why"),
+            KeyHint::new(&[Command::Back], ""),
+            KeyHint::new(&[Command::Quit], "quit"),
+        ]);
+        key_hints
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        let state = &cx.answers.certificates;
+        match state.view {
+            View::Origins => origins::status_line(state).to_owned(),
+            View::Folder => folder::status_line(cx, self.focused(cx)),
+            View::Found => found::status_line(&state.on_nodes, self.focused(cx)),
+        }
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match command {
+            Command::Back => self.follow_view(cx, actions::back),
+            Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
+            _ => Vec::new(),
+        }
+    }
+
+    fn enter_changes_machines(&self, cx: &Context) -> bool {
+        matches!(self.focused(cx), Some(Item::Request | Item::Origin(Origin::CompanyCa)))
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        let form = FormView::new(self, cx, theme);
+        let mut writer = RowWriter::new(parts.body, buf);
+        match cx.answers.certificates.view {
+            View::Origins => form.list_panel(&mut writer, "Certificates"),
+            View::Folder => folder::draw(&form, cx, theme, &mut writer),
+            View::Found => found::draw(&cx.answers.certificates.on_nodes, theme, &mut writer),
+        }
+    }
+
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        let state = &cx.answers.certificates;
+        let origin = match (state.view, self.focused(cx)) {
+            (View::Folder, _) => return sidebar::paragraphs(writer, &checks::details(cx)),
+            (_, Some(Item::Origin(origin))) => origin,
+            (View::Origins, _) => origins::selected(state),
+            (View::Found, _) => Origin::Nodes,
+        };
+        let paragraphs: Vec<_> = origins::explain(origin).lines().map(str::to_owned).collect();
+        sidebar::paragraphs(writer, &paragraphs);
+    }
+
+    fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
+        let has_field = cx.answers.certificates.view == View::Folder;
+        // Any other word can be a password, which must reach neither the screen nor the draft.
+        let is_folder =
+            ["/", ":~", "cert", "keys", "pki", "ssl", "tls"].iter().any(|part| text.contains(part));
+        (!has_field && is_folder)
+            .then(|| self.follow_view(cx, |cx| actions::take_as_folder(cx, text)))
+    }
+}

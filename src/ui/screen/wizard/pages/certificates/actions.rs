@@ -1,0 +1,130 @@
+//! What Enter and pasted text do on the certificates page.
+
+use super::origins;
+use crate::{
+    pki::Verdict,
+    runtime::fetch::offer::Offer,
+    ui::screen::{
+        Context, Destination, Effect, Job,
+        kit::field::Field,
+        wizard::answers::{
+            certificates::{self, Folder, Origin, View, folder_contents, on_nodes},
+            etcd,
+        },
+    },
+};
+
+/// Takes typed or pasted text as the folder, whatever is selected.
+pub(super) fn take_as_folder(cx: &mut Context, text: &str) -> Vec<Effect> {
+    let Some(line) = text.lines().map(str::trim).find(|line| !line.is_empty()) else {
+        return Vec::new();
+    };
+    cx.answers.certificates.restore_folder(&line.replace(char::is_control, ""));
+    certificates::read(cx)
+}
+
+/// Goes back by one view. The folder's text stays.
+pub(super) fn back(cx: &mut Context) -> Vec<Effect> {
+    let state = &mut cx.answers.certificates;
+    state.on_nodes.continues_if_empty = false;
+    match state.view {
+        View::Found if state.on_nodes.named.is_some() => choose(cx, Origin::Files),
+        View::Folder => {
+            state.folder = Folder::Unset;
+            state.view = if state.on_nodes.has_found_any { View::Found } else { View::Origins };
+            on_nodes::start(cx, None)
+        }
+        View::Origins | View::Found => vec![Effect::Open(Destination::Previous)],
+    }
+}
+
+pub(super) fn choose(cx: &mut Context, origin: Origin) -> Vec<Effect> {
+    let state = &mut cx.answers.certificates;
+    // An early Enter must not create another CA for machines that have one.
+    if state.view == View::Origins && state.origin.is_none() && state.on_nodes.is_searching() {
+        state.on_nodes.continues_if_empty = true;
+        return Vec::new();
+    }
+
+    state.origin = Some(origin);
+    state.folder = Folder::Unset;
+    state.on_nodes.is_accepted = false;
+    match origin {
+        Origin::NewCa => return vec![Effect::Open(Destination::Next)],
+        Origin::Nodes => state.view = View::Found,
+        Origin::Files | Origin::CompanyCa => {
+            state.view = View::Folder;
+            // Enter keeps an earlier folder, and typing replaces it.
+            state.folder_field = Field::suggested(state.folder_field.text()).path();
+            state.on_nodes.turn_off();
+        }
+    }
+    if origin == Origin::CompanyCa { request(cx) } else { Vec::new() }
+}
+
+/// Handles the first button.
+pub(super) fn proceed(cx: &mut Context) -> Vec<Effect> {
+    let state = &mut cx.answers.certificates;
+    match state.view {
+        View::Origins => choose(cx, origins::selected(&cx.answers.certificates)),
+        View::Folder => use_folder(cx),
+        View::Found if state.on_nodes.is_searching() => Vec::new(),
+        View::Found if state.on_nodes.offer().is_some_and(Offer::is_usable) => {
+            state.origin = Some(Origin::Nodes);
+            state.on_nodes.is_accepted = true;
+            vec![Effect::Open(Destination::Next)]
+        }
+        View::Found => {
+            let named = state.on_nodes.named.clone();
+            on_nodes::start(cx, named)
+        }
+    }
+}
+
+fn use_folder(cx: &mut Context) -> Vec<Effect> {
+    let state = &mut cx.answers.certificates;
+    match &state.folder {
+        Folder::Unset => {
+            state.folder_field.error =
+                Some("Name the folder with the files from your CA.".to_owned());
+        }
+        Folder::Reading(_) => {}
+        Folder::Failed(_, error) => state.folder_field.error = Some(error.to_string()),
+        Folder::Read(..) => match certificates::source(cx) {
+            Ok(_) => return vec![Effect::Open(Destination::Next)],
+            Err(message) => cx.notice = Some(message),
+        },
+    }
+    Vec::new()
+}
+
+/// Requests certificates for the members without a valid one. If all have one, requests new ones
+/// for all.
+pub(super) fn request(cx: &mut Context) -> Vec<Effect> {
+    let columns =
+        folder_contents(cx).map(|contents| contents.columns.as_slice()).unwrap_or_default();
+    let lacking: Vec<_> = columns.iter().filter(|column| !column.serves()).collect();
+    let members: Vec<_> = lacking.iter().map(|column| column.member.clone()).collect();
+    let problems = lacking
+        .iter()
+        .flat_map(|column| &column.rows)
+        .filter(|row| row.verdict == Verdict::Wrong)
+        .map(|row| row.says.clone())
+        .collect();
+
+    match etcd::cluster(cx) {
+        Ok(cluster) => {
+            let folder = cx.answers.etcd.folder().to_owned();
+            vec![Effect::Job(Job::WriteCsrs {
+                cluster: Box::new(cluster),
+                folder,
+                members,
+                problems,
+            })]
+        }
+        Err(message) => {
+            cx.notice = Some(message);
+            Vec::new()
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! The list of the places that certificates can come from.
+
+use super::Item;
+use crate::ui::screen::{
+    Context,
+    frame::form::controls::Controls,
+    view::question::Question,
+    wizard::answers::certificates::{Origin, State, on_nodes},
+};
+
+const ENTRIES: [(Origin, &str, &str); 4] = [
+    (Origin::NewCa, "Create a new CA", "quorate issues them, for one year"),
+    (Origin::Files, "Use my files", "a folder here, or on one of the machines"),
+    (Origin::CompanyCa, "Ask my company's CA", "quorate writes the requests and the email"),
+    (Origin::Nodes, "See what was found", "the certificates on the machines"),
+];
+
+fn is_listed(state: &State, origin: Origin) -> bool {
+    origin != Origin::Nodes || state.on_nodes.offer().is_some()
+}
+
+pub(super) fn selected(state: &State) -> Origin {
+    state.origin.filter(|origin| is_listed(state, *origin)).unwrap_or(Origin::NewCa)
+}
+
+pub(super) fn controls(state: &State) -> Controls<Item> {
+    let mut controls = Controls::new();
+    for (origin, title, description) in ENTRIES {
+        if is_listed(state, origin) {
+            controls = controls.entry(Item::Origin(origin), title, description);
+        }
+    }
+    let selected = Item::Origin(selected(state));
+    controls.initial(selected).entering_at(selected).button(Item::Continue, "Continue")
+}
+
+pub(super) fn question(cx: &Context) -> Question {
+    let search = &cx.answers.certificates.on_nodes;
+    let detail = if search.is_searching() {
+        "Looking for certificates on the machines.".to_owned()
+    } else if let Some(offer) = search.offer() {
+        format!("The machines have some in {}.", offer.folder)
+    } else {
+        on_nodes::describe_empty_search(cx).unwrap_or_default()
+    };
+    Question::new("Where do the members' certificates come from?").detail(detail)
+}
+
+pub(super) fn status_line(state: &State) -> &'static str {
+    match selected(state) {
+        _ if state.on_nodes.continues_if_empty => {
+            "quorate continues as soon as it knows that the machines have none."
+        }
+        Origin::NewCa => "The files are saved next to cluster.toml. Git ignores the keys.",
+        Origin::Files => "quorate checks every file before it uses any.",
+        Origin::CompanyCa => {
+            "Enter saves a key and a signing request for each member. Nothing is sent."
+        }
+        Origin::Nodes => "No private key leaves a machine until you agree.",
+    }
+}
+
+pub(super) fn explain(origin: Origin) -> &'static str {
+    match origin {
+        Origin::NewCa => {
+            "A certificate says who a machine is. A certificate authority (CA) signs it, and the \
+             members trust only that CA.\n\n\
+             All members get one certificate, valid for their names and addresses. The CA's key, \
+             ca-key.pem, stays on this computer."
+        }
+        Origin::Files => {
+            "The folder can have chains, bundles or .p12 files, under any names. quorate finds out \
+             what each file is, and whether etcd would accept it."
+        }
+        Origin::CompanyCa => {
+            "A member uses its certificate both as a server and as a client. Company templates for \
+             web servers lack the client part, so the email asks for it.\n\n\
+             You can quit while you wait for the reply. quorate keeps your answers."
+        }
+        Origin::Nodes => {
+            "A private key is the secret file that proves who owns a certificate. Anyone with the \
+             key can read and write all data.\n\n\
+             So far, no key has left a machine. quorate needs a copy to install it and to query \
+             the cluster. It is saved with the cluster file, and kept out of git."
+        }
+    }
+}

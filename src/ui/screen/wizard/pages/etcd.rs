@@ -1,0 +1,146 @@
+//! Asks what the cluster is for, and shows the settings that follow from the answer.
+
+pub(crate) mod file;
+mod view;
+
+use ratatui::buffer::Buffer;
+
+use crate::{
+    logic::connect::profile::Profile,
+    ui::screen::{
+        Choice, Context, Destination, DialogKind, Effect, Exit, KeyHint, Page, PageId,
+        frame::form::{Form, controls::Controls, focus::Focus, view::FormView},
+        kit::{
+            keymap::Command,
+            layout::{MIN_WIDTH_FOR_SIDEBAR, Parts},
+            row_writer::RowWriter,
+            theme::Theme,
+        },
+        view::question::Question,
+        wizard::answers::{
+            clients,
+            etcd::{self, Purpose, Setting},
+        },
+    },
+};
+
+#[derive(Debug, Default)]
+pub struct Etcd {
+    focus: Focus<Item>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Item {
+    Purpose(Purpose),
+    Continue,
+    ChangeSettings,
+}
+
+impl Form for Etcd {
+    type Id = Item;
+
+    fn controls(&self, cx: &Context) -> Controls<Item> {
+        let mut controls = Controls::new();
+        for purpose in Purpose::all() {
+            let (title, description) = match purpose {
+                Purpose::Application(app) => (app.to_string(), Profile::of(app).use_of_etcd),
+                Purpose::Lab => ("The lab".to_owned(), "the handout's cluster, with lessons"),
+                Purpose::Other => ("Something else".to_owned(), ""),
+            };
+            controls = controls.entry(Item::Purpose(purpose), title, description);
+        }
+
+        // The answer is the selection, because a draft or the lab's files can set it too.
+        let chosen = Item::Purpose(cx.answers.etcd.purpose());
+        let controls = controls.initial(chosen).entering_at(chosen).stepwise();
+        controls
+            .button(Item::Continue, "Continue")
+            .button(Item::ChangeSettings, "Change settings")
+            .back()
+    }
+
+    fn focus(&self) -> &Focus<Item> {
+        &self.focus
+    }
+
+    fn on_select(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+        if let Item::Purpose(purpose) = item {
+            cx.answers.etcd.set_purpose(*purpose);
+        }
+        Vec::new()
+    }
+
+    fn activate(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+        self.focus.reset();
+        let state = &mut cx.answers.etcd;
+        state.set_purpose(state.purpose());
+
+        if *item == Item::ChangeSettings {
+            return vec![Effect::Open(Destination::Page(PageId::Settings))];
+        }
+        match Setting::first_error(cx) {
+            Some((setting, message)) => etcd::reject(cx, setting, message),
+            None => vec![Effect::Open(Destination::Next)],
+        }
+    }
+}
+
+impl Page for Etcd {
+    fn question(&self, _: &Context) -> Option<Question> {
+        Some(Question::new("What is the cluster for?"))
+    }
+
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let changes = self.focused(cx) == Some(Item::ChangeSettings);
+        let shows_why = cx.window.0 >= MIN_WIDTH_FOR_SIDEBAR;
+        vec![
+            KeyHint::new(&[Command::Enter], if changes { "change" } else { "continue" }),
+            KeyHint::arrows_up_down("choose"),
+            KeyHint::new(&[Command::Next], "buttons"),
+            KeyHint::new(&[Command::Why], if shows_why { "" } else { "why" }),
+            KeyHint::new(&[Command::Diffs], "").with_help(&["cluster.toml"]),
+            KeyHint::new(&[Command::Back], ""),
+            KeyHint::new(&[Command::Quit], "quit"),
+        ]
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        let hint = match self.focused(cx) {
+            _ if cx.answers.certificates.on_nodes.is_fetching => return etcd::describe_saving(cx),
+            Some(Item::Continue) if clients::is_asked(cx) => {
+                "Next: which machines the firewalls admit."
+            }
+            Some(Item::Continue) => return etcd::describe_saving(cx),
+            Some(Item::ChangeSettings) => {
+                "The name, token, data directory, version, mirror and backups."
+            }
+            Some(Item::Purpose(_)) | None => "Your answer chooses the settings.",
+        };
+        hint.to_owned()
+    }
+
+    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
+        match command {
+            Command::Back => {
+                self.focus.reset();
+                vec![Effect::Open(Destination::Previous)]
+            }
+            Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
+            _ => Vec::new(),
+        }
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        let mut writer = RowWriter::new(parts.body, buf);
+        FormView::new(self, cx, theme).list_panel(&mut writer, "Used for");
+        view::draw_result(cx, theme, &mut writer);
+    }
+
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+        view::draw_why(cx, theme, writer);
+    }
+
+    fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
+        etcd::on_file_exists(cx, choice)
+    }
+}

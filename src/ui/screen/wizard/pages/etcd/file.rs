@@ -1,0 +1,36 @@
+//! The cluster file that the wizard's answers add up to.
+
+use crate::{
+    logic::spec::Spec,
+    ui::screen::{
+        Context,
+        frame::cluster_file,
+        kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
+        wizard::answers::{clients, etcd},
+    },
+};
+
+pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let panel = Panel::new("cluster.toml").subtitle("from your answers").active(true);
+    let mut writer = panel.fill(theme, &mut writer, 0);
+    let file = match to_toml(cx) {
+        Ok(file) => file,
+        Err(message) => return writer.message(theme.error(), &message),
+    };
+
+    let lines = file.lines().filter(|line| !line.starts_with('#'));
+    let rows: Vec<_> = lines.flat_map(|line| text::wrap_code(line, writer.width())).collect();
+    cx.scroll.draw(&mut writer, |writer| {
+        writer.lines(rows.iter().map(|row| cluster_file::highlight(row, theme)));
+    });
+    writer.overflow_hint(theme.more("PgDn"));
+}
+
+fn to_toml(cx: &Context) -> Result<String, String> {
+    let cluster = etcd::cluster(cx)?;
+    let settings = etcd::section(cx, &cluster)?;
+    let used_for = etcd::purpose::current(&cx.answers.etcd);
+    let is_lab = etcd::purpose::is_lab(&cx.answers.etcd);
+    let firewall = clients::policy(cx).ok().flatten();
+    Ok(Spec { firewall, used_for, is_lab, ..Spec::new(cluster, settings) }.to_toml())
+}

@@ -1,0 +1,210 @@
+//! The first page of the Access step: the machines' host keys.
+
+mod view;
+
+use ratatui::buffer::Buffer;
+
+use crate::{
+    event::words::number,
+    runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey},
+    ui::screen::{
+        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
+        frame::form::{Form, controls::Controls, focus::Focus},
+        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
+        view::{question::Question, sidebar},
+        wizard::answers::access::{self, keys, pasted_keys, rows},
+    },
+};
+
+/// The keys are in [`Context::answers`].
+#[derive(Debug, Default)]
+pub struct HostKeys {
+    focus: Focus<Button>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Button {
+    AcceptAll,
+    /// Shows the first key that is not trusted. If there is none, continues.
+    Next,
+    CheckAgain,
+    Back,
+}
+
+impl Form for HostKeys {
+    type Id = Button;
+
+    fn controls(&self, cx: &Context) -> Controls<Button> {
+        let untrusted = keys::untrusted(cx).len();
+        let new = keys::unconfirmed_count(cx);
+        let accept = match acceptable_keys(cx).len() {
+            0 => None,
+            count if count < untrusted => Some(format!("Accept the other {}", number(count))),
+            1 => Some("Accept it".to_owned()),
+            2 => Some("Accept both".to_owned()),
+            count => Some(format!("Accept all {}", number(count))),
+        };
+        let next = match (untrusted, new) {
+            (0, _) => "Continue",
+            (_, 0) => "Show details",
+            (1, _) => "Compare it",
+            _ => "Compare one by one",
+        };
+
+        let mut controls = Controls::new().initial(Button::Next);
+        if let Some(label) = accept {
+            controls = controls.button(Button::AcceptAll, label);
+        }
+        controls = controls.button(Button::Next, next);
+        if new < untrusted || self.focus.get() == Some(Button::CheckAgain) {
+            controls = controls.button(Button::CheckAgain, "Check again");
+        }
+        controls.button(Button::Back, "Back").yes_no(Button::AcceptAll, Button::Back)
+    }
+
+    fn focus(&self) -> &Focus<Button> {
+        &self.focus
+    }
+
+    fn activate(&mut self, cx: &mut Context, button: &Button) -> Vec<Effect> {
+        // A second Enter must not accept a key that arrives later.
+        self.focus.reset();
+        match button {
+            Button::AcceptAll => {
+                let shown = acceptable_keys(cx);
+                let mut effects: Vec<_> =
+                    shown.iter().flat_map(|key| keys::accept(cx, key)).collect();
+                effects.extend(continue_if_trusted(cx));
+                effects
+            }
+            Button::Next => compare_next(cx),
+            Button::CheckAgain => access::retry_refused(cx),
+            Button::Back => access::leave(cx, Destination::Previous),
+        }
+    }
+}
+
+impl Page for HostKeys {
+    fn question(&self, cx: &Context) -> Option<Question> {
+        Some(Question::new(headline(cx)))
+    }
+
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let enter = match self.focused(cx) {
+            Some(Button::AcceptAll) => "accept",
+            Some(Button::CheckAgain) => "check again",
+            Some(Button::Back) => "back",
+            _ if keys::untrusted(cx).is_empty() => "continue",
+            _ => "compare",
+        };
+        vec![
+            KeyHint::new(&[Command::Enter], enter),
+            KeyHint::new(&[Command::Left, Command::Right], "choose"),
+            KeyHint::new(&[Command::Why], "why"),
+            KeyHint::new(&[Command::Back], ""),
+            KeyHint::new(&[Command::Quit], "quit"),
+        ]
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        match keys::untrusted(cx).len() {
+            0 => "quorate checks the host key at every login.",
+            1 => "Nothing secret has been sent to that machine.",
+            _ => "Nothing secret has been sent to them.",
+        }
+        .to_owned()
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match command {
+            Command::Back => access::leave(cx, Destination::Previous),
+            Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
+            _ => Vec::new(),
+        }
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        sidebar::paragraphs(writer, &view::key_help(cx));
+    }
+
+    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
+        self.focus.reset();
+        Vec::new()
+    }
+
+    fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
+        let was_asking = !keys::untrusted(cx).is_empty();
+        let mut effects = pasted_keys::paste(cx, text);
+        self.focus.reset();
+        if was_asking {
+            effects.extend(continue_if_trusted(cx));
+        }
+        Some(effects)
+    }
+
+    fn on_answer(&mut self, cx: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+        let DialogKind::HostKey(shown) = kind else { return Vec::new() };
+        if choice == Choice::Accept {
+            let mut effects = keys::accept(cx, &shown);
+            effects.extend(compare_next(cx));
+            return effects;
+        }
+
+        if shown.status == HostKeyStatus::New {
+            let message = "Not accepted. If that is the wrong machine, go back and correct it.";
+            cx.notice = Some(message.to_owned());
+        } else {
+            let untrusted = keys::untrusted(cx).into_iter().map(|key| &key.presented);
+            let next = untrusted.skip_while(|key| key.host != shown.host).nth(1).cloned();
+            cx.dialogs.extend(next.map(Dialog::host_key));
+        }
+        Vec::new()
+    }
+}
+
+/// The new keys, except those that differ from a pasted one.
+fn acceptable_keys(cx: &Context) -> Vec<PresentedHostKey> {
+    let new = keys::untrusted(cx).into_iter().filter(|key| key.is_unconfirmed() && !key.differs());
+    new.map(|key| key.presented.clone()).collect()
+}
+
+/// Changed and revoked keys come first, because the headline is about them.
+fn compare_next(cx: &mut Context) -> Vec<Effect> {
+    let next = keys::untrusted(cx).into_iter().min_by_key(|key| key.is_unconfirmed());
+    let dialog = next.map(|key| Dialog::host_key(key.presented.clone()));
+    cx.dialogs.extend(dialog);
+    continue_if_trusted(cx)
+}
+
+fn continue_if_trusted(cx: &mut Context) -> Vec<Effect> {
+    if keys::untrusted(cx).is_empty() { access::open_next_page(cx) } else { Vec::new() }
+}
+
+fn headline(cx: &Context) -> String {
+    let rows = rows(cx);
+    for row in &rows {
+        let problem = match row.key.map(|key| (key, &key.presented.status)) {
+            Some((_, HostKeyStatus::Changed { .. })) => "has changed",
+            Some((_, HostKeyStatus::Revoked(_))) => "is revoked",
+            Some((key, _)) if key.differs() => "is not what you pasted",
+            _ => continue,
+        };
+        return format!("The host key of {} {problem}.", row.name);
+    }
+
+    let awaits_jump_host = rows.iter().all(|row| !row.is_behind_jump_host || row.key.is_none());
+    let mut connecting = rows.iter().filter(|row| row.is_connecting());
+    if let Some(row) = connecting.find(|row| !(row.is_behind_jump_host && awaits_jump_host)) {
+        return format!("Waiting for the host key of {}.", row.name);
+    }
+    match keys::unconfirmed_count(cx) {
+        0 => "This computer knows these host keys.",
+        1 => "This machine is new to this computer. Accept its host key?",
+        _ => "These machines are new to this computer. Accept their host keys?",
+    }
+    .to_owned()
+}

@@ -1,0 +1,42 @@
+//! The jobs that the front end runs to import a cluster, and their results.
+
+use std::path::PathBuf;
+
+use crate::{
+    app::importing::{FoundCluster, SavedCluster},
+    cluster::ClusterName,
+    logic::findings::Diagnosis,
+    ui::screen::{Context, Effect, Exit, JobError, MenuItem, PageId},
+};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ImportJob {
+    Discover {
+        /// As typed.
+        machine: String,
+        folder: String,
+    },
+    /// Write the files of the cluster that was found last.
+    Save { copy_keys: bool },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ImportReport {
+    /// The folder already has this cluster. No machine was contacted.
+    Exists {
+        name: ClusterName,
+        file: PathBuf,
+    },
+    BadFolder(JobError),
+    NeedsRepair(Box<Diagnosis>),
+    Found(FoundCluster),
+    Saved(SavedCluster),
+    Failed(JobError),
+}
+
+/// Closes the screen, so that the caller checks the cluster. From there, Esc leads to Welcome.
+pub(crate) fn open_cluster(cx: &mut Context, file: PathBuf) -> Vec<Effect> {
+    cx.menu_choice = Some(MenuItem::Imported(file));
+    cx.page = PageId::Welcome;
+    vec![Effect::Exit(Exit::MenuChoice)]
+}

@@ -1,0 +1,235 @@
+//! The form behind *Change settings* on the wizard's etcd page.
+
+use std::mem::take;
+
+use ratatui::buffer::Buffer;
+
+use crate::{
+    cluster::{backup::BackupPolicy, releases},
+    ui::screen::{
+        Context, Destination, Effect, Exit, KeyHint, Page, PageId,
+        frame::form::{Form, controls::Controls, focus::Focus, view::FormView},
+        kit::{
+            field::Field, keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter,
+            theme::Theme,
+        },
+        view::{question::Question, sidebar},
+        wizard::answers::{
+            etcd::{self, Setting, version},
+            nodes,
+        },
+    },
+};
+
+const LABEL_WIDTH: usize = 17;
+
+#[derive(Debug, Default)]
+pub struct Settings {
+    focus: Focus<Item>,
+    /// The machines were surveyed for existing data in another directory.
+    has_new_data_dir: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Item {
+    Field(Setting),
+    Continue,
+}
+
+impl Settings {
+    fn setting(&self, cx: &Context) -> Option<Setting> {
+        if let Item::Field(setting) = self.focused(cx)? { Some(setting) } else { None }
+    }
+
+    fn close(&mut self, cx: &mut Context) -> Vec<Effect> {
+        let mut effects = vec![Effect::Open(Destination::Page(PageId::Etcd))];
+        if Setting::DataDir.check(cx).is_ok() && take(&mut self.has_new_data_dir) {
+            effects.extend(nodes::retry_logins(cx));
+        }
+        effects
+    }
+}
+
+impl Form for Settings {
+    type Id = Item;
+
+    fn controls(&self, _: &Context) -> Controls<Item> {
+        let fields =
+            Setting::ALL.into_iter().map(Item::Field).fold(Controls::new(), Controls::field);
+        fields.button(Item::Continue, "Continue").help().back()
+    }
+
+    fn focus(&self) -> &Focus<Item> {
+        &self.focus
+    }
+
+    fn field<'a>(&'a mut self, cx: &'a mut Context, item: &Item) -> Option<&'a mut Field> {
+        let Item::Field(setting) = item else { return None };
+        Some(cx.answers.etcd.field_mut(*setting))
+    }
+
+    fn on_edit(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+        self.has_new_data_dir |= *item == Item::Field(Setting::DataDir);
+        cx.answers.etcd.update_defaults();
+        Vec::new()
+    }
+
+    fn commit(&mut self, cx: &mut Context, item: &Item) -> Result<Vec<Effect>, String> {
+        if let Item::Field(setting) = item {
+            setting.check(cx)?;
+        }
+        Ok(Vec::new())
+    }
+
+    fn activate(&mut self, cx: &mut Context, _: &Item) -> Vec<Effect> {
+        match Setting::first_error(cx) {
+            Some((setting, message)) => etcd::reject(cx, setting, message),
+            None => self.close(cx),
+        }
+    }
+}
+
+impl Page for Settings {
+    fn question(&self, _: &Context) -> Option<Question> {
+        Some(Question::new("Which settings do you want to change?"))
+    }
+
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        let is_wrong = |setting: &Setting| cx.answers.etcd.field(*setting).error.is_some();
+        self.focus
+            .set(Item::Field(Setting::ALL.into_iter().find(is_wrong).unwrap_or(Setting::Name)));
+        Vec::new()
+    }
+
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let is_last = matches!(self.setting(cx), None | Some(Setting::Backups));
+        vec![
+            KeyHint::new(&[Command::Enter], if is_last { "continue" } else { "next" }),
+            KeyHint::arrows_up_down("field"),
+            KeyHint::new(&[Command::Back], "back"),
+        ]
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        let hint = match self.setting(cx) {
+            Some(Setting::Name) => "What you call the cluster. The folder and the token follow it.",
+            Some(Setting::Folder) => "The folder for cluster.toml, on this computer.",
+            Some(Setting::Token) => match etcd::predict_ids(cx) {
+                Some(ids) => &format!(
+                    "A word that tells clusters apart. The cluster ID will be {}.",
+                    ids.cluster
+                ),
+                None => "A word that tells clusters apart.",
+            },
+            Some(Setting::DataDir) => "On each machine; on its own disk if possible.",
+            Some(Setting::Version) => &format!(
+                "A release such as {}, or `{}` for the distribution's etcd.",
+                releases::RECOMMENDED,
+                version::PACKAGE
+            ),
+            Some(Setting::Source) if version::release(&cx.answers.etcd) == Ok(None) => {
+                "Not needed for the package."
+            }
+            Some(Setting::Source) => {
+                "A mirror's URL, or a folder here. If empty, etcd's release page."
+            }
+            Some(Setting::Backups) => "hourly, daily, weekly, a time such as 03:30, or none.",
+            None => "Continue and Back both keep your changes.",
+        };
+        hint.to_owned()
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match command {
+            Command::Back => self.close(cx),
+            Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
+            _ => Vec::new(),
+        }
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        let form = FormView::new(self, cx, theme).label_width(LABEL_WIDTH);
+        let fields = |writer: &mut RowWriter<'_>| {
+            for setting in Setting::ALL {
+                form.field(
+                    writer,
+                    &Item::Field(setting),
+                    label(setting),
+                    cx.answers.etcd.field(setting),
+                );
+            }
+        };
+        let mut writer = RowWriter::new(parts.body, buf);
+        let rows = Panel::measure(&mut writer, fields);
+        fields(&mut Panel::new("Settings").active(form.is_active()).around(
+            theme,
+            &mut writer,
+            rows,
+        ));
+    }
+
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        // A button has nothing to explain, so Help is about the field that was left for it.
+        let last_field = self.located(cx).outline.field.and_then(|index| Setting::ALL.get(index));
+        if let Some(setting) = last_field {
+            sidebar::paragraphs(writer, &explain(*setting, cx));
+        }
+    }
+}
+
+fn label(setting: Setting) -> &'static str {
+    match setting {
+        Setting::Name => "Name",
+        Setting::Folder => "Saved in",
+        Setting::Token => "Token",
+        Setting::DataDir => "Data directory",
+        Setting::Version => "Version",
+        Setting::Source => "Release from",
+        Setting::Backups => "Backups",
+    }
+}
+
+fn explain(setting: Setting, cx: &Context) -> Vec<String> {
+    let text = match setting {
+        Setting::Name => "Commands find the cluster by this name, as in `quorate status NAME`.",
+        Setting::Folder => {
+            "This folder gets cluster.toml and the certificates. You need it for every later change."
+        }
+        Setting::Token => return explain_token(cx),
+        Setting::DataDir => {
+            "Every write waits for the disk. Another program that keeps the disk busy slows down \
+             the cluster."
+        }
+        Setting::Version => {
+            "quorate lets a release store 8 GiB instead of 2, and has it check its data at each \
+             start.\n\nThe package is an older etcd, which only the distribution fixes."
+        }
+        Setting::Source => {
+            "The machines download a release from etcd's release page. If they cannot, name a \
+             mirror:\n  https://example.com/{version}\n\
+             or a folder on this computer with the archives and their SHA256SUMS. quorate then \
+             sends them over SSH."
+        }
+        Setting::Backups => {
+            let BackupPolicy { keep, dir, .. } = BackupPolicy::default();
+            &format!(
+                "Each machine keeps its last {keep} backups in {dir}. Without a schedule, \
+                 `quorate backup` saves one on request."
+            )
+        }
+    };
+    text.lines().map(str::to_owned).collect()
+}
+
+fn explain_token(cx: &Context) -> Vec<String> {
+    let mut lines = vec![
+        "etcd calculates every ID from the token and the addresses. If two clusters share both, \
+         their members can mistake each other for their own."
+            .to_owned(),
+    ];
+    if let Some(identity) = etcd::predict_ids(cx) {
+        lines.extend([String::new(), "With this token, the IDs will be".to_owned()]);
+        lines.extend(identity.members.iter().map(|(name, id)| format!("  {id}  {name}")));
+    }
+    lines
+}
