@@ -3,49 +3,11 @@
 #![expect(clippy::expect_used, reason = "clippy does not treat test helpers as tests")]
 #![expect(clippy::large_stack_arrays, reason = "a table of a few models fits any thread's stack")]
 
-mod access;
-mod backups;
-mod by_hand;
-mod calm;
-mod certificates;
-mod changes;
-mod clients;
-mod commands;
-mod connect;
-mod contrast;
-mod damage;
-mod dashboard;
-mod demo;
-mod drill;
-mod edits;
-mod exercises;
-mod failure;
-mod guided;
-mod habits;
-mod history;
-mod import;
-mod lab_page;
-mod legibility;
-mod life;
-mod live;
-mod logs;
-mod mouse;
-mod node_certificates;
-mod nodes;
-mod operations;
-mod predictions;
-mod progress;
-mod purpose;
-mod recorded_shell;
+mod cluster;
+mod frame;
+mod lab;
 mod replay;
-mod review;
-mod setup;
-mod sizes;
-mod stops;
-mod terms;
-mod url_logins;
-mod warnings;
-mod welcome;
+mod run;
 mod wizard;
 
 #[path = "../shared"]

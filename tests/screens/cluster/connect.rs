@@ -1,0 +1,206 @@
+//! The Connect page: choosing an application, naming a second one, and the result.
+
+use std::path::Path;
+
+use crossterm::event::KeyCode;
+use quorate::{
+    cluster::{EtcdVersion, MemberName},
+    logic::{
+        connect::{
+            Client, ClientAccess, Connection,
+            client_status::{ClientStatus, Requirements},
+            outcome::{
+                Answer, Authentication, Certificate, CertificateChange, Outcome, Proof, Route,
+            },
+            settings::Settings,
+        },
+        spec::Application,
+    },
+    ui::screen::{Effect, Job, JobError, JobResult, Model, Msg, PageId, update},
+};
+
+use super::edits::type_text;
+use crate::{AGREES, key, model_at, press, snapshot, ui_text, words};
+
+const DAY: i64 = 24 * 60 * 60;
+
+fn started(model: &Model) -> i64 {
+    let at = &model.run.started.as_ref().expect("a run").at;
+    at.parse::<jiff::Timestamp>().expect("a time").as_second()
+}
+
+pub(crate) fn connection(model: &Model, client: Client, days: i64) -> Connection {
+    let folder = Path::new("/home/ops/icc-etcd").join(client.label());
+    Connection {
+        client,
+        folder,
+        install_dir: None,
+        expires_unix: Some(started(model) + days * DAY + 3600),
+        way_in: ClientAccess::default(),
+    }
+}
+
+/// The page of a cluster for Patroni, which has Prometheus and another Patroni already.
+pub(crate) fn page() -> Model {
+    let mut model = model_at(AGREES, u64::MAX);
+    (model.capabilities.save, model.used_for) = (true, Some(Application::Patroni));
+    assert!(ui_text(&model).contains("Connect Patroni"), "{}", ui_text(&model));
+    let effects = press(&mut model, KeyCode::Enter);
+    assert!(matches!(effects[..], [Effect::Job(Job::ListConnections)]));
+    let billing = Client { kind: Application::Patroni, name: "billing".parse().ok() };
+    let known = vec![
+        connection(&model, Application::Prometheus.into(), 200),
+        connection(&model, billing, 12),
+    ];
+    update(&mut model, Msg::Done(JobResult::ConnectionsListed(Ok(known))));
+    model
+}
+
+pub(crate) fn naming() -> Model {
+    let mut model = page();
+    type_text(&mut model, "\t\t\nqueue");
+    model
+}
+
+/// Presses Enter, confirms, and returns the client that the page asks for.
+pub(crate) fn submit(model: &mut Model) -> Client {
+    type_text(model, "\nyes");
+    let effects = press(model, KeyCode::Enter);
+    let client = effects.into_iter().find_map(|effect| match effect {
+        Effect::Job(Job::Connect(client)) => Some(client),
+        _ => None,
+    });
+    client.expect("a job")
+}
+
+pub(crate) fn succeed(model: &mut Model, client: &Client) {
+    let (connection, version) =
+        (connection(model, client.clone(), 365), EtcdVersion::new(3, 6, 18));
+    let members: Vec<MemberName> =
+        model.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
+    let settings = Settings {
+        client,
+        cluster: &"icc-etcd".parse().expect("a name"),
+        members: Vec::new(),
+        server_name: None,
+        has_certificate: true,
+        version: Some(version),
+        folder: &connection.folder,
+        install_dir: None,
+    };
+    let answers = members.into_iter().map(|member| Answer {
+        member,
+        version,
+        authentication: Authentication::Off,
+    });
+    let outcome = Outcome {
+        instructions: settings.instructions("icc-etcd"),
+        certificate: connection.expires_unix.map(|end_unix| Certificate {
+            change: CertificateChange::Issued,
+            end_unix,
+            is_due: false,
+            user: None,
+        }),
+        connection,
+        follow_ups: Vec::new(),
+        cluster: "icc-etcd".to_owned(),
+        written: Vec::new(),
+        moved_aside: Vec::new(),
+        proof: Some(Proof { answers: answers.collect(), route: Route::Direct }),
+        version: Some(version),
+        compacts: true,
+        earlier: Vec::new(),
+        unrecorded: None,
+        now_unix: started(model),
+    };
+    update(model, Msg::Done(JobResult::Connected(Ok(Box::new(outcome)))));
+}
+
+#[test]
+fn the_result_page_offers_the_application_that_the_cluster_is_for() {
+    snapshot("connect", page());
+    let mut model = page();
+    let client = submit(&mut model);
+    assert_eq!(client, Application::Patroni.into());
+    assert!(press(&mut model, KeyCode::Enter).is_empty(), "one job at a time");
+    succeed(&mut model, &client);
+    snapshot("connect-patroni", model);
+}
+
+#[test]
+fn every_application_shows_where_its_files_go() {
+    let mut model = page();
+    (0..2).for_each(|_| key(&mut model, KeyCode::Up));
+    for _ in 0..=Application::all().count() {
+        let client = submit(&mut model);
+        succeed(&mut model, &client);
+        let file = match client.kind {
+            Application::Etcdctl => "/etcdctl.env".to_owned(),
+            _ => format!("  {}.key  /", client.file_stem()),
+        };
+        assert!(ui_text(&model).contains(&file), "{}", ui_text(&model));
+        key(&mut model, KeyCode::Esc);
+        key(&mut model, KeyCode::Down);
+    }
+    let issued = ui_text(&model).matches("expires in 365 days").count();
+    assert_eq!(issued, Application::all().count() + 1, "{}", ui_text(&model));
+    key(&mut model, KeyCode::Esc);
+    assert_eq!(model.page, PageId::Cluster);
+}
+
+#[test]
+fn enter_alone_issues_no_key() {
+    for mut model in [page(), naming()] {
+        assert!((0..5).all(|_| press(&mut model, KeyCode::Enter).is_empty()));
+        assert!(ui_text(&model).contains("Connect this application?"), "{}", ui_text(&model));
+    }
+}
+
+#[test]
+fn a_second_application_needs_a_valid_name() {
+    snapshot("connect-name", naming());
+    let mut model = naming();
+    key(&mut model, KeyCode::Char('_'));
+    assert!(press(&mut model, KeyCode::Enter).is_empty());
+    assert!(ui_text(&model).contains("The name contains '_'"), "{}", ui_text(&model));
+    key(&mut model, KeyCode::Backspace);
+    assert_eq!(submit(&mut model).label(), "patroni-queue");
+}
+
+#[test]
+fn a_refusal_is_shown_in_full_and_connects_nothing() {
+    let mut model = page();
+    submit(&mut model);
+    let error =
+        "nothing was written: 1 of 5 members did not serve Patroni\n  icc-etcd-2: timed out";
+    update(&mut model, Msg::Done(JobResult::Connected(Err(JobError::new(error)))));
+    for part in
+        ["Nothing was written: 1 of 5 members", "icc-etcd-2: timed out", "quorate connect patroni"]
+    {
+        assert!(words(&ui_text(&model)).contains(part), "{}", ui_text(&model));
+    }
+    key(&mut model, KeyCode::Esc);
+    assert_eq!(ui_text(&model).matches("its certificate expires").count(), 2);
+}
+
+#[test]
+fn an_application_that_needs_new_files_has_a_warning_until_it_gets_them() {
+    let mut model = page();
+    let mut outdated = connection(&model, Application::Patroni.into(), 200);
+    outdated.way_in.hosts.insert("old".to_owned());
+    let mut moving = connection(&model, Application::Etcdctl.into(), 200);
+    moving.way_in.keeps_issuer = true;
+    let required = Requirements { hosts: ["new".to_owned()].into(), ..Requirements::default() };
+    let standing = ClientStatus::new(&outdated, &required, "pg", 0);
+
+    update(&mut model, Msg::Done(JobResult::ApplicationsChecked(Some(vec![standing]))));
+    update(&mut model, Msg::Done(JobResult::ConnectionsListed(Ok(vec![outdated, moving]))));
+    let text = ui_text(&model);
+    assert!(text.contains("! out of date") && text.contains("from the old CA"), "{text}");
+
+    let client = submit(&mut model);
+    succeed(&mut model, &client);
+    key(&mut model, KeyCode::Esc);
+    let text = ui_text(&model);
+    assert!(!text.contains("! out of date") && text.contains("from the old CA"), "{text}");
+}

@@ -1,0 +1,404 @@
+//! The page of a setup by hand: a shell for each node, its menu, and its terminal.
+
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
+use quorate::{
+    event::{By, RunEvent, Step, StepOutcome, TaskId, TaskPlan},
+    logic::{
+        record::{Detail, Entry, Record, guidance::ManualMode},
+        training::course::Course,
+    },
+    ui::{
+        export::svg,
+        screen::{Effect, Model, Msg, PageId, RunCommand, RunMode, update},
+    },
+};
+
+use super::by_hand::member;
+use crate::{HEALTHY, draw, model_at, select_entry, shared::snapshots::assert_snapshot, ui_text};
+
+const STEPS: [Step; 4] = [Step::Certificates, Step::Install, Step::Configure, Step::Start];
+
+/// Returns the effects. As in a run, what the screen records comes back to it.
+fn send(model: &mut Model, message: Msg) -> Vec<Effect> {
+    let effects = update(model, message);
+    for effect in &effects {
+        if let Effect::Send(RunCommand::Record(entries)) = effect {
+            for entry in entries {
+                receive(model, entry.clone());
+            }
+        }
+    }
+    effects
+}
+
+fn receive(model: &mut Model, entry: impl Into<Entry>) {
+    send(model, Msg::Run(Box::new(Record::new(model.run.ms, entry))));
+}
+
+fn press(model: &mut Model, code: KeyCode) -> Vec<Effect> {
+    send(model, Msg::Key(code.into()))
+}
+
+fn print(model: &mut Model, number: usize, output: &str) -> Vec<Effect> {
+    send(model, Msg::Shell(member(number), output.replace('\n', "\r\n").into_bytes()))
+}
+
+fn switch_to(model: &mut Model, digit: char) -> Vec<Effect> {
+    send(model, Msg::Key(KeyEvent::new(KeyCode::Char('y'), KeyModifiers::CONTROL)));
+    press(model, KeyCode::Char(digit))
+}
+
+fn choose(model: &mut Model, entry: &str) -> Vec<Effect> {
+    press(model, KeyCode::F(2));
+    select_entry(model, entry);
+    press(model, KeyCode::Enter)
+}
+
+fn mouse(model: &mut Model, kind: MouseEventKind, (column, row): (u16, u16)) -> Vec<Effect> {
+    send(model, Msg::Mouse(MouseEvent { kind, column, row, modifiers: KeyModifiers::NONE }))
+}
+
+/// The input for the shell on the node with this number.
+fn input(effects: &[Effect], number: usize) -> Option<&[u8]> {
+    effects.iter().find_map(|effect| match effect {
+        Effect::ShellInput(node, bytes) if *node == member(number) => Some(bytes.as_slice()),
+        _ => None,
+    })
+}
+
+pub(crate) fn handed_over(effects: &[Effect]) -> Option<RunCommand> {
+    effects.iter().find_map(|effect| match effect {
+        Effect::Send(command @ (RunCommand::Go | RunCommand::RunUntil { .. })) => {
+            Some(command.clone())
+        }
+        _ => None,
+    })
+}
+
+#[track_caller]
+fn assert_shows(model: &Model, text: &str, is_shown: bool) {
+    let screen = ui_text(model);
+    assert_eq!(screen.contains(text), is_shown, "{text}\n{screen}");
+}
+
+/// The engine checks `step`, and finds its first `passed` tasks done.
+fn check(model: &mut Model, number: usize, step: Step, passed: usize) {
+    let commands: &[(&str, &str)] = match step {
+        Step::Certificates => &[("directory", "sudo mkdir -p /etc/etcd")],
+        Step::Install => &[("packages", "sudo apt-get install etcd-server")],
+        Step::Configure => &[("settings", "sudo mv etcd.default /etc/default/etcd")],
+        _ => &[
+            ("loaded", "sudo systemctl daemon-reload"),
+            ("started", "sudo systemctl start etcd"),
+            ("enabled", "sudo systemctl enable etcd"),
+        ],
+    };
+    let ids = commands.iter().map(|(name, _)| TaskId::new(step, name));
+    let plan = |id| {
+        let (title, holds, change) = Default::default();
+        TaskPlan { id, title, holds, change, undo: None }
+    };
+    let node = || member(number);
+
+    receive(model, RunEvent::Watching { node: node(), step, look: None });
+    if model.run.nodes[number - 1].step != Some(step) {
+        receive(model, RunEvent::StepStarted { node: node(), step });
+    }
+    let planned = RunEvent::Planned { node: node(), step, tasks: ids.clone().map(plan).collect() };
+    let commands =
+        commands.iter().map(|&(name, line)| (name.to_owned(), line.to_owned())).collect();
+    receive(model, Entry::new(planned, Detail::Checklist { commands, mode: ManualMode::Assist }));
+    for (index, task) in ids.enumerate() {
+        receive(
+            model,
+            RunEvent::Probed { node: node(), task, holds: index < passed, says: Vec::new() },
+        );
+    }
+    receive(model, RunEvent::Watched { node: node(), step, wrong: None });
+}
+
+/// The student finishes the first `count` steps on a node.
+fn finish(model: &mut Model, number: usize, count: usize) {
+    for steps in STEPS.windows(2).take(count) {
+        let (step, outcome) = (steps[0], StepOutcome::Done);
+        receive(
+            model,
+            RunEvent::StepEnded { node: member(number), step, outcome, took_ms: 1, by: By::Person },
+        );
+        check(model, number, steps[1], 0);
+    }
+}
+
+/// A lab on a university's machines, at the lesson of Certificates.
+pub(crate) fn at_lesson() -> Model {
+    let log = HEALTHY
+        .replace(r#""user":"root""#, r#""user":"student""#)
+        .replace(r#""practice":true"#, r#""practice":false"#);
+    let mut model = model_at(&log, 500);
+    (model.mode, model.page, model.capabilities.shell) = (RunMode::Live, PageId::Guided, true);
+    model.run.course = Some(Box::new(Course::handout().syllabus.clone()));
+    model.pages.guided.step = Some(Step::Certificates);
+    receive(&mut model, Entry::new(RunEvent::Went, Detail::Following));
+    (1..=5).for_each(|number| check(&mut model, number, Step::Certificates, 0));
+    model
+}
+
+fn in_shell() -> Model {
+    let mut model = at_lesson();
+    press(&mut model, KeyCode::Enter);
+    print(&mut model, 1, "$ ");
+    model
+}
+
+fn before_third_start() -> Model {
+    let mut model = in_shell();
+    for (number, count) in [(1, 3), (2, 3), (3, 3), (4, 1)] {
+        finish(&mut model, number, count);
+    }
+    press(&mut model, KeyCode::Enter);
+    for (number, passed) in [(1, 2), (2, 2), (3, 1)] {
+        check(&mut model, number, Step::Start, passed);
+    }
+    assert_shows(&model, "Next: Ctrl-Y 3 opens icc-etcd-3.", true);
+
+    switch_to(&mut model, '3');
+    for command in
+        ["sudo mv etcd.default /etc/default/etcd\n", "sudo systemctl daemon-reload\n", ""]
+    {
+        print(&mut model, 3, &format!("\x1b[1;32mstudent@icc-etcd-3\x1b[m:~$ {command}"));
+    }
+    model
+}
+
+/// The first node has reached Install, whose question is open.
+fn asked() -> Model {
+    let mut model = in_shell();
+    model.capabilities.refresh = true;
+    finish(&mut model, 1, 1);
+    model
+}
+
+fn with_key(mut model: Model, code: KeyCode) -> Model {
+    press(&mut model, code);
+    model
+}
+
+pub(crate) fn states() -> Vec<Model> {
+    let mut editing = in_shell();
+    print(&mut editing, 1, "\x1b[?1049h  GNU nano");
+    let mut ended = in_shell();
+    send(&mut ended, Msg::ShellEnded(member(1), None));
+    vec![
+        before_third_start(),
+        asked(),
+        with_key(asked(), KeyCode::F(2)),
+        with_key(in_shell(), KeyCode::PageUp),
+        editing,
+        ended,
+    ]
+}
+
+#[test]
+fn the_page_shows_every_nodes_progress_and_the_selected_nodes_checklist() {
+    for (name, mut model) in ["start", "question", "menu"].into_iter().zip(states()) {
+        for (width, height) in [(80, 24), (120, 36)] {
+            send(&mut model, Msg::Resized(width, height));
+            let (name, screen) =
+                (format!("lab-{name}-{width}x{height}"), draw(&model, width, height));
+            if let Ok(folder) = std::env::var("QUORATE_PICTURES") {
+                let picture = svg::still(screen.backend().buffer(), &name);
+                std::fs::write(format!("{folder}/{name}.svg"), picture).expect("a writable folder");
+            }
+            assert_snapshot!(name, screen.backend());
+        }
+    }
+}
+
+#[test]
+fn each_node_keeps_its_shell_across_steps_and_while_its_command_waits() {
+    let logs_in = |effects: Vec<Effect>| {
+        effects.iter().any(|effect| matches!(effect, Effect::OpenShell { .. }))
+    };
+    let mut model = in_shell();
+    print(&mut model, 1, "sleep 90\n");
+    assert!(logs_in(switch_to(&mut model, '2')));
+    assert_eq!(input(&press(&mut model, KeyCode::Char('1')), 2), Some(&b"1"[..]));
+
+    finish(&mut model, 1, 2);
+    print(&mut model, 1, "released\n$ ");
+    assert_shows(&model, "released", false);
+    assert!(!logs_in(switch_to(&mut model, '1')));
+    for text in ["sleep 90", "released", "╭ Configure"] {
+        assert_shows(&model, text, true);
+    }
+}
+
+#[test]
+fn a_click_on_a_node_opens_its_shell() {
+    for ((width, height), position) in [((80, 24), (22, 1)), ((120, 36), (50, 5))] {
+        let mut model = in_shell();
+        send(&mut model, Msg::Resized(width, height));
+        draw(&model, width, height);
+        mouse(&mut model, MouseEventKind::Down(MouseButton::Left), position);
+        mouse(&mut model, MouseEventKind::Up(MouseButton::Left), position);
+        assert!(input(&press(&mut model, KeyCode::Char('x')), 2).is_some(), "{width}");
+    }
+}
+
+#[test]
+fn the_menu_hands_work_over_and_asks_before_it_skips_required_work() {
+    let until = |count: usize, step| RunCommand::RunUntil {
+        nodes: (1..=count).map(member).collect(),
+        step,
+    };
+    for (entry, command, asks) in [
+        ("do Certificates on icc-etcd-1", until(1, Step::Certificates), false),
+        ("finish icc-etcd-1", until(1, Step::Start), false),
+        ("do Certificates on all machines", until(5, Step::Certificates), true),
+        ("do the rest", RunCommand::Go, true),
+    ] {
+        let mut model = in_shell();
+        let mut effects = choose(&mut model, &format!("Let quorate {entry}"));
+        assert_shows(&model, "Skip required work?", asks);
+        if asks {
+            assert_eq!(handed_over(&effects), None);
+            press(&mut model, KeyCode::Char('y'));
+            effects = press(&mut model, KeyCode::Enter);
+        }
+        assert_eq!(handed_over(&effects), Some(command));
+    }
+}
+
+#[test]
+fn a_question_takes_no_digit_and_it_and_its_lesson_come_once() {
+    let lesson = quorate::logic::training::lesson::lesson(Step::Install).headline;
+    let mut model = asked();
+    assert!(input(&press(&mut model, KeyCode::Char('1')), 1).is_some());
+    assert_shows(&model, "if you mask it", true);
+    assert_shows(&model, lesson, false);
+
+    choose(&mut model, "Predict: no");
+    assert_shows(&model, lesson, true);
+    assert!(input(&press(&mut model, KeyCode::Enter), 1).is_some());
+
+    switch_to(&mut model, '2');
+    finish(&mut model, 2, 1);
+    assert_shows(&model, "╭ Install", true);
+    assert_shows(&model, "PREDICT", false);
+    assert_shows(&model, lesson, false);
+}
+
+#[test]
+fn a_question_about_a_step_of_an_earlier_visit_is_not_judged_again() {
+    let mut model = in_shell();
+    model.capabilities.refresh = true;
+    model.live.earlier.finished.insert((member(2), Step::Install));
+    finish(&mut model, 1, 1);
+    assert!(model.run.predictions.all().iter().all(|asked| asked.question.step != Step::Install));
+}
+
+#[test]
+fn the_page_keys_the_wheel_and_a_larger_shell_bring_earlier_output_back() {
+    let ways: [fn(&mut Model) -> Vec<Effect>; 3] = [
+        |model| press(model, KeyCode::PageUp),
+        |model| mouse(model, MouseEventKind::ScrollUp, (9, 9)),
+        |model| press(model, KeyCode::F(4)),
+    ];
+    for way in ways {
+        let mut model = in_shell();
+        print(&mut model, 1, &format!("\nActive: active\n{}$ ", "journal\n".repeat(14)));
+        assert_shows(&model, "Active:", false);
+        assert_eq!(input(&way(&mut model), 1), None);
+        assert_shows(&model, "Active:", true);
+        press(&mut model, KeyCode::Char('l'));
+        assert_shows(&model, "$ █", true);
+    }
+}
+
+#[test]
+fn an_editor_or_a_pager_gets_the_room_and_the_page_keys() {
+    for (start, end) in [("\x1b[?1049h", "\x1b[?1049l"), ("\x1b[?1hlines 1-13", "\x1b[?1l")] {
+        let mut model = in_shell();
+        let mut effects = print(&mut model, 1, start);
+        let after_a_pause = Msg::Tick(model.now + std::time::Duration::from_millis(200));
+        effects.extend(send(&mut model, after_a_pause));
+        assert!(matches!(effects[..], [Effect::ResizeShell { rows: 17, columns: 74, .. }]));
+        assert_eq!(input(&press(&mut model, KeyCode::PageUp), 1), Some(&b"\x1b[5~"[..]));
+        assert!(matches!(print(&mut model, 1, end)[..], [Effect::ResizeShell { rows: 14, .. }]));
+    }
+}
+
+#[test]
+fn the_shell_of_verify_has_the_whole_width() {
+    let mut model = in_shell();
+    send(&mut model, Msg::Resized(120, 36));
+    for number in 1..=5 {
+        finish(&mut model, number, 3);
+        let (step, outcome) = (Step::Start, StepOutcome::Done);
+        receive(
+            &mut model,
+            RunEvent::StepEnded { node: member(number), step, outcome, took_ms: 1, by: By::Person },
+        );
+    }
+    assert_eq!(model.pages.by_hand.shell.terminal.screen().size().1, 116);
+}
+
+#[test]
+fn the_password_is_typed_only_on_request_and_only_for_sudo() {
+    for (prompt, is_typed) in
+        [("[sudo] password for jo: ", true), ("jo@other's password: ", false), ("$ ", false)]
+    {
+        let types = |effects: Vec<Effect>| {
+            effects.iter().any(|effect| matches!(effect, Effect::TypeSudoPassword(_)))
+        };
+        let mut model = in_shell();
+        send(&mut model, Msg::SudoPassword(member(1), "secret".to_owned().into()));
+        assert!(!types(print(&mut model, 1, &format!("\n{prompt}"))));
+        assert_eq!(types(press(&mut model, KeyCode::F(3))), is_typed, "{prompt}");
+        assert!(!types(press(&mut model, KeyCode::F(3))), "twice");
+    }
+}
+
+#[test]
+fn quitting_asks_nothing_while_nothing_runs() {
+    for mut model in [at_lesson(), with_key(in_shell(), KeyCode::F(2))] {
+        assert_shows(&model, "RUNNING", false);
+        let effects = press(&mut model, KeyCode::Char('q'));
+        assert!(matches!(effects[..], [Effect::Send(RunCommand::Stop { at_once: false })]));
+    }
+}
+
+#[test]
+fn exit_returns_to_the_cluster_page_at_once_and_a_lost_shell_says_why() {
+    for (failure, page) in [(None, PageId::Cluster), (Some("timeout".to_owned()), PageId::ByHand)] {
+        let mut model = model_at(HEALTHY, u64::MAX);
+        (model.capabilities.shell, model.capabilities.rerun) = (true, true);
+        press(&mut model, KeyCode::Up);
+        press(&mut model, KeyCode::Char('s'));
+        let number = model.node + 1;
+        print(&mut model, number, "# ");
+        assert!(model.shell_has_focus());
+        send(&mut model, Msg::ShellEnded(member(number), failure));
+        assert_eq!(model.page, page);
+        assert_shows(&model, "has ended: timeout", page == PageId::ByHand);
+    }
+}
+
+#[test]
+fn a_mistake_is_not_shown_while_the_next_command_runs() {
+    let mut model = in_shell();
+    print(&mut model, 1, "facter\n-bash: facter: command not found\n$ ");
+    assert_shows(&model, "not installed", true);
+    print(&mut model, 1, "sudo apt-get install facter\n");
+    assert_shows(&model, "not installed", false);
+}
+
+#[test]
+fn no_entry_moves_while_the_menu_is_open() {
+    let mut model = with_key(in_shell(), KeyCode::F(2));
+    let before = model.outline().controls;
+    model.capabilities.refresh = true;
+    finish(&mut model, 1, 1);
+    assert!(model.outline().controls.starts_with(&before));
+    assert_shows(&model, "Predict: no", true);
+}
