@@ -37,7 +37,8 @@ use super::{
     job::{Job, JobResult},
     message::Message,
     scheduler::{
-        NextAction, manual_step,
+        NextAction,
+        by_hand::manual_step,
         progress::{self, RunProgress},
         schedule,
     },

@@ -4,9 +4,8 @@
 //! jobs. After a lost connection, a node is surveyed again and repeats its step.
 
 mod action;
+pub mod by_hand;
 mod data_hash;
-mod follow;
-pub mod manual_step;
 pub(super) mod node_lock;
 pub mod pause;
 pub(super) mod peer_copy;
@@ -14,8 +13,11 @@ pub mod progress;
 pub mod round;
 pub mod undo;
 
-use self::progress::{NodeProgress, RunProgress, WriteCheck};
 pub use self::{action::NextAction, data_hash::HashRequest};
+use self::{
+    by_hand::{follow, manual_step},
+    progress::{NodeProgress, RunProgress, WriteCheck},
+};
 use super::{
     config::RunConfig,
     job::{Job, VerifyCheck},

@@ -34,7 +34,7 @@ use super::{
     job::{Job, JobResult},
     message::Message,
     observe::examine::ProbeCache,
-    scheduler::manual_step,
+    scheduler::by_hand::manual_step,
     verify::Verifier,
 };
 use crate::{

@@ -9,7 +9,7 @@ use crate::{
     logic::record::{Detail, Entry, guidance::ManualMode},
     runtime::engine::{
         command::RunCommand,
-        scheduler::{manual_step, pause::ChangeLimit},
+        scheduler::{by_hand::manual_step, pause::ChangeLimit},
     },
 };
 

@@ -18,7 +18,7 @@ use crate::{
             job::JobResult,
             message::Message,
             observe::{self, examine::Examination},
-            scheduler::manual_step,
+            scheduler::by_hand::manual_step,
         },
         ssh::{HostError, ScriptOutput},
     },

@@ -5,7 +5,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use super::{
+use crate::runtime::engine::scheduler::{
     action::NextAction,
     progress::{ManualStep, NodeProgress, RunProgress},
 };
@@ -52,7 +52,7 @@ pub fn next_action(run: &RunProgress, progress: &NodeProgress) -> Option<NextAct
 }
 
 impl ManualStep {
-    pub(super) fn new(step: Step, mode: ManualMode) -> Self {
+    pub(crate) fn new(step: Step, mode: ManualMode) -> Self {
         Self { step, mode, tasks: None, automatic: None, due: true, was_incomplete: false }
     }
 }
@@ -254,7 +254,7 @@ impl NodeProgress {
         Some(watch_event(node, step))
     }
 
-    pub(super) fn finish_automatic_task(&mut self) {
+    pub(crate) fn finish_automatic_task(&mut self) {
         if let Some(watch) = &mut self.manual_step {
             watch.automatic = None;
             watch.due = true;

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{
+use crate::runtime::engine::scheduler::{
     action::NextAction,
     progress::{ManualStep, NodeProgress, Phase, RunProgress},
 };
@@ -26,7 +26,7 @@ use crate::{
 const POLLS_PER_IDLE_CHECK: usize = 5;
 
 /// The next action of a node that has not failed, if following it needs one.
-pub(super) fn next_action(
+pub(crate) fn next_action(
     config: &RunConfig,
     run: &RunProgress,
     name: &MemberName,
@@ -161,7 +161,7 @@ impl RunProgress {
     }
 
     /// Records the result of [`Job::FindOpenSteps`].
-    pub(super) fn record_open_steps(
+    pub(crate) fn record_open_steps(
         &mut self,
         node: &MemberName,
         found: Option<BTreeSet<Step>>,
