@@ -37,7 +37,7 @@ use quorate::{
             },
             lock_wait, members,
             node_lock::NodeLock,
-            start,
+            setup_tasks, start,
         },
         survey::{
             self, Answer, Facts,
@@ -391,7 +391,7 @@ fn render_all() -> Scripts {
         let context = |surveyed| NodeContext::new(cluster, member, &files, surveyed);
         for node in &[fresh, running, busy].map(context) {
             for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {
-                scripts.add_tasks(reconcile::tasks(step, node));
+                scripts.add_tasks(setup_tasks(step, node));
                 scripts.add_tasks(manual::tasks(step, node, Assistance::Lab, ShellUser("jo")));
             }
         }

@@ -49,7 +49,7 @@ pub use self::{
     preflight::{findings as preflight, ignored_settings, unmanageable},
     release_notes::release_notes,
     round::assignments,
-    tasks::{assigned_tasks, probes, tasks},
+    tasks::{assigned_tasks, probes},
     unfinished::{tls_move_finding, unfinished_restore, unfinished_upgrade},
 };
 use crate::{

@@ -20,6 +20,7 @@ pub mod preflight;
 pub(crate) mod recover;
 pub mod request;
 pub mod reset;
+mod setup;
 pub mod start;
 pub mod start_over;
 pub(crate) mod switch;
@@ -35,18 +36,5 @@ pub use self::{
     node_files::{ClientFiles, NodeFiles, RootUserFiles},
     preflight::cross_node::check_across_nodes,
     request::{Consents, Operation, OperationKind, Request},
+    setup::setup_tasks,
 };
-use crate::{event::Step, logic::script::Task};
-
-/// Returns a step's tasks for a node of a new cluster, in order. Preflight and verify have none.
-pub fn setup_tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
-    match step {
-        // The engine schedules membership and drill tasks individually.
-        Step::Preflight | Step::Members | Step::Verify | Step::Drill => Vec::new(),
-        Step::Certificates => certificates::tasks(node),
-        Step::Install => install::tasks(node),
-        Step::Configure => configure::tasks(node),
-        Step::Start => start::tasks(node),
-        Step::Reset => reset::tasks(node),
-    }
-}

@@ -2,10 +2,9 @@
 
 use crate::{
     cluster::url::Url,
-    event::Step,
     logic::{
         findings::{Diagnosis, Fix, Key, found, values},
-        script::{Script, ScriptBuilder, Task, here_doc, layout::PROFILE, task_name},
+        script::{Script, ScriptBuilder, here_doc, layout::PROFILE},
         steps::{
             NodeContext, NodeInputs,
             configure::{env_file, etcdctl_profile},
@@ -53,13 +52,6 @@ pub(super) fn settings(node: &NodeContext<'_>, new: &str) -> ScriptBuilder {
     env_file::write_managed(node, new)
         .include_if(has_wal_dir, env_file::SET_JOINED)
         .line(format!("cat >>{new} {}", here_doc(&kept)))
-}
-
-/// The task that replaces a step's tasks on a node that awaits a takeover. Their probes would list
-/// each of quorate's files as missing.
-pub(super) fn placeholder(step: Step) -> Task {
-    let script = Script::new("echo 'not managed by quorate yet'; exit 1\n");
-    Task::new(step, task_name::UNMANAGED, "Leave it to its owner", script.clone(), script)
 }
 
 pub(super) fn log_files(process: &Process) -> impl Iterator<Item = &str> {

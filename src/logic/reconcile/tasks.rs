@@ -25,19 +25,6 @@ use crate::{
     },
 };
 
-/// A node's tasks in one step: those of its assignment, or else those of a setup.
-pub fn tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
-    match &node.inputs.assignment {
-        Some(assignment) => assigned_tasks(step, assignment, node),
-        None if step == Step::Reset => {
-            let cluster = &node.facts.before_data_move(node.cluster);
-            crate::logic::steps::setup_tasks(step, &NodeContext { cluster, ..*node })
-        }
-        None if step.has_tasks() && node.awaits_takeover() => vec![takeover::placeholder(step)],
-        None => crate::logic::steps::setup_tasks(step, node),
-    }
-}
-
 /// A node's tasks in one step of a round.
 pub fn assigned_tasks(step: Step, assignment: &Assignment, node: &NodeContext<'_>) -> Vec<Task> {
     if assignment.steps().all(|assigned| assigned != step) {

@@ -24,7 +24,7 @@ use crate::{
     logic::{
         findings::Findings,
         plan::{Change, ChangeKind, Plan, Round},
-        reconcile::{self, Assessment, start_over::EarlierAttempt, tasks},
+        reconcile::{self, Assessment, start_over::EarlierAttempt},
         record::{
             change::{Cost, Difference, PlannedChange, Subject},
             release_note::ReleaseNote,
@@ -34,7 +34,7 @@ use crate::{
             ExistingCluster, NodeContext, NodeFiles, OperationKind, SurveyedNode,
             configure::client_address,
             install::{apt_cache, tarball},
-            preflight,
+            preflight, setup_tasks,
         },
         survey::Facts,
     },
@@ -159,7 +159,7 @@ impl<'a> PlanText<'a> {
             cluster,
             argument: cluster.name.to_string(),
             basis,
-            steps: Step::BOOTSTRAP.map(|step| (step, setup_tasks(step, &nodes))).into(),
+            steps: Step::BOOTSTRAP.map(|step| (step, step_tasks(step, &nodes))).into(),
             moved_aside: contexts().flat_map(paths_moved_aside).collect(),
             cache_cleanup_nodes,
             package_removal_nodes,
@@ -602,11 +602,11 @@ fn node_context<'a>(
 }
 
 /// The tasks of all nodes in one step of a setup.
-fn setup_tasks<'a>(step: Step, nodes: &[PlannedNode<'a, '_>]) -> Vec<(&'a Member, Task)> {
+fn step_tasks<'a>(step: Step, nodes: &[PlannedNode<'a, '_>]) -> Vec<(&'a Member, Task)> {
     let mut all = Vec::new();
     for (member, node) in nodes {
         let facts = &facts_before(node, step);
-        let tasks = tasks(step, &NodeContext { facts, ..*node });
+        let tasks = setup_tasks(step, &NodeContext { facts, ..*node });
         all.extend(tasks.into_iter().map(|task| (*member, task)));
     }
     all

@@ -17,9 +17,8 @@ use crate::{
     cluster::{Cluster, Identity, Member, MemberName},
     event::Step,
     logic::{
-        reconcile::tasks,
         script::{Script, ScriptBuilder, Task, Upload, fill, here_doc, quote, task_name},
-        steps::{NodeContext, NodeFiles, SurveyedNode},
+        steps::{NodeContext, NodeFiles, SurveyedNode, setup_tasks},
     },
 };
 
@@ -80,10 +79,12 @@ fn step_functions(cluster: &Cluster, nodes: &[NodeContext<'_>]) -> String {
 
     let mut script = for_all("preflight", &|node| print_checks(&preflight::checks(node)));
     for step in [Step::Certificates, Step::Install, Step::Configure, Step::Start] {
-        script +=
-            &for_all(step.id(), &|node| print_tasks(&tasks(step, node), |t| !waits_for_quorum(t)));
+        script += &for_all(step.id(), &|node| {
+            print_tasks(&setup_tasks(step, node), |t| !waits_for_quorum(t))
+        });
     }
-    script += &for_all("ready", &|node| print_tasks(&tasks(Step::Start, node), waits_for_quorum));
+    script +=
+        &for_all("ready", &|node| print_tasks(&setup_tasks(Step::Start, node), waits_for_quorum));
 
     let verify = print_checks(&verify::checks(cluster)) + &print_text(verify::PRINT_MEMBER_TABLE);
     let verifier = nodes.first().map(|node| (node.member.name.as_str(), verify));

@@ -22,7 +22,7 @@ use crate::{
             layout::{PROFILE, profile_is_managed},
             move_aside, task_name,
         },
-        steps::{NodeContext, backup::restore, configure::etcdctl_profile, verify},
+        steps::{NodeContext, backup::restore, configure::etcdctl_profile, setup_tasks, verify},
     },
 };
 
@@ -50,6 +50,14 @@ pub fn fingerprint(cluster: &Cluster) -> Script {
     script.include(include_str!("manual/fingerprint.sh")).build()
 }
 
+/// The tasks that quorate would run itself, in a setup or in a change to an existing cluster.
+pub fn automatic_tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
+    match &node.inputs.assignment {
+        None => setup_tasks(step, node),
+        Some(assignment) => reconcile::assigned_tasks(step, assignment, node),
+    }
+}
+
 /// Returns the tasks of `step`, in order.
 pub fn tasks(
     step: Step,
@@ -60,7 +68,7 @@ pub fn tasks(
     let all = if step == Step::Verify {
         vec![verify::manual_task()]
     } else {
-        reconcile::tasks(step, node)
+        automatic_tasks(step, node)
     };
     let (mut extras, taught): (Vec<_>, Vec<_>) =
         all.into_iter().partition(|task| task_name::is_extra(&task.id.name));

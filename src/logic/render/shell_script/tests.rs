@@ -69,7 +69,11 @@ fn busy_node(release: Release) -> SurveyedNode {
 
 /// The tasks of a setup and of a reset.
 fn all_tasks(node: &NodeContext<'_>) -> Vec<Task> {
-    Step::BOOTSTRAP.into_iter().chain([Step::Reset]).flat_map(|step| tasks(step, node)).collect()
+    Step::BOOTSTRAP
+        .into_iter()
+        .chain([Step::Reset])
+        .flat_map(|step| setup_tasks(step, node))
+        .collect()
 }
 
 #[test]

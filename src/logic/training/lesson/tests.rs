@@ -6,9 +6,8 @@ use super::*;
 use crate::{
     cluster::{Release, file::tests::lab},
     logic::{
-        reconcile::tasks,
         render::{plan_text::Basis, shell_script},
-        steps::{NodeContext, NodeFiles, NodeInputs},
+        steps::{NodeContext, NodeFiles, NodeInputs, setup_tasks},
         survey::{self, Facts},
     },
 };
@@ -116,7 +115,7 @@ fn quoted_commands_appear_in_the_real_scripts() {
                     facts: &facts,
                     inputs: &NodeInputs::default(),
                 };
-                let tasks = tasks(step, &node);
+                let tasks = setup_tasks(step, &node);
                 tasks.iter().map(|t| format!("{}{}", t.probe.text, t.change.text)).collect()
             }
         };

@@ -15,7 +15,7 @@ use crate::{
     logic::{
         diagnose::evidence::Evidence,
         findings::{Key, found, values},
-        reconcile::{Approval, Assessment, address::old_address, tasks},
+        reconcile::{Approval, Assessment, address::old_address, assigned_tasks},
         record::{
             Detail, Entry,
             guidance::{ManualMode, PausedChange},
@@ -26,6 +26,7 @@ use crate::{
             configure::env_file::planned_settings,
             firewall::FirewallPlan,
             install::peer_copy::{MissingItem, PeerCopy},
+            setup_tasks,
             verify::measurement::Measurements,
         },
     },
@@ -520,7 +521,10 @@ impl RunProgress {
                 );
                 settings = Some(planned.len());
             }
-            tasks(step, context)
+            match &context.inputs.assignment {
+                None => setup_tasks(step, context),
+                Some(assignment) => assigned_tasks(step, assignment, context),
+            }
         });
         let Some(tasks) = tasks else { return Vec::new() };
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };

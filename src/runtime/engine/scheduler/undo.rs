@@ -9,10 +9,9 @@ use crate::{
     cluster::{MemberName, Release},
     event::{RunEvent, Step, TaskOutcome},
     logic::{
-        reconcile::tasks,
         record::Entry,
         script::{Task, task_name},
-        steps::{NodeContext, SurveyedNode},
+        steps::{NodeContext, SurveyedNode, setup_tasks},
         survey::Facts,
     },
     runtime::engine::{config::RunConfig, scheduler::progress::Phase},
@@ -46,7 +45,7 @@ impl RunProgress {
             .iter()
             .rev()
             .filter(|s| (step..=progress.step).contains(s))
-            .flat_map(|s| tasks(*s, &context).into_iter().rev())
+            .flat_map(|s| setup_tasks(*s, &context).into_iter().rev())
             .filter(|task| task.undo.is_some())
             .filter(|task| !(lacks_packages && task.id.name == task_name::PACKAGES))
             .collect();

@@ -12,10 +12,9 @@ use crate::{
     event::{Ended, Intent, RunEvent, Step, StepOutcome, state::NodeState},
     logic::{
         machine_kind::MachineKind,
-        reconcile::tasks,
         run_view::RunView,
         spec::Spec,
-        steps::{NodeContext, NodeInputs},
+        steps::{NodeContext, NodeInputs, setup_tasks},
         survey::Facts,
         training::manual::{self, Assistance, ShellUser},
     },
@@ -65,7 +64,7 @@ impl FakeCluster {
             };
             for step in config.steps() {
                 let by_hand = manual::tasks(*step, &node, Assistance::None, ShellUser::ROOT);
-                for task in [tasks(*step, &node), by_hand].concat() {
+                for task in [setup_tasks(*step, &node), by_hand].concat() {
                     let change = config.vault.fill_placeholder(&task.change);
                     let change = String::from_utf8(change.reveal().to_vec()).unwrap();
                     changes.insert(task.probe.text, change);

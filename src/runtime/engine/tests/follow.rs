@@ -4,9 +4,8 @@ use super::{fake_host::*, manual_step::complete_task, *};
 use crate::{
     cluster::Release,
     logic::{
-        reconcile,
         run_view::{credits::Credit, lab_work::LabWork, node_steps::StepState},
-        steps::{NodeContext, NodeInputs},
+        steps::{NodeContext, NodeInputs, setup_tasks},
         survey::Facts,
     },
 };
@@ -25,7 +24,7 @@ fn copy_certificates(config: &RunConfig, world: &FakeCluster, name: &MemberName)
         facts: &Facts::assumed(Release::Bookworm),
         inputs: &NodeInputs::default(),
     };
-    for task in reconcile::tasks(Step::Certificates, &node) {
+    for task in setup_tasks(Step::Certificates, &node) {
         complete_task(world, name, &task.probe.text);
     }
 }

@@ -14,10 +14,9 @@ use crate::{
     cluster::MemberName,
     event::{RunEvent, Step},
     logic::{
-        reconcile,
         record::{Detail, Entry, guidance::ManualMode},
         script::task_name,
-        steps::NodeContext,
+        steps::{NodeContext, setup_tasks},
     },
     runtime::engine::{config::RunConfig, job::Job},
 };
@@ -67,7 +66,7 @@ fn find_open_steps(config: &RunConfig, name: &MemberName, progress: &NodeProgres
     let member = config.cluster.member(name)?;
     let node = NodeContext::new(&config.cluster, member, config.vault.files_for(name)?, surveyed);
 
-    let tasks = Step::BOOTSTRAP.into_iter().flat_map(|step| reconcile::tasks(step, &node));
+    let tasks = Step::BOOTSTRAP.into_iter().flat_map(|step| setup_tasks(step, &node));
     Some(Job::FindOpenSteps {
         tasks: tasks.filter(|task| task_name::earns_credit(&task.id)).collect(),
         only_if_changed: progress.open_steps.is_some(),

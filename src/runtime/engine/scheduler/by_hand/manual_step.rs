@@ -15,7 +15,6 @@ use crate::{
     logic::{
         diagnose::common_mistakes,
         findings::Diagnosis,
-        reconcile,
         record::{Detail, Entry, guidance::ManualMode},
         script::{Task, task_name},
         steps::verify,
@@ -146,7 +145,7 @@ impl RunProgress {
 
         let tasks = self.build_tasks(config, node, |context| {
             if mode == ManualMode::Probe {
-                reconcile::tasks(step, context)
+                manual::automatic_tasks(step, context)
             } else {
                 manual::tasks(step, context, assistance, user)
             }
