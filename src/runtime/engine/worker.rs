@@ -34,7 +34,6 @@ use super::{
     job::{Job, JobResult},
     message::Message,
     observe::examine::ProbeCache,
-    scheduler::by_hand::manual_step,
     verify::Verifier,
 };
 use crate::{
@@ -75,7 +74,7 @@ pub struct Worker {
     readiness: Option<Answer<Readiness>>,
     tried_release: bool,
     relayed_archive: Option<RelayedArchive>,
-    last_probe: manual_step::LastProbe,
+    last_probe: by_hand::LastProbe,
     probes: Option<ProbeCache>,
     lock: node_lock::LockState,
 }
@@ -114,7 +113,7 @@ impl Worker {
             readiness: None,
             tried_release: false,
             relayed_archive: None,
-            last_probe: manual_step::LastProbe::default(),
+            last_probe: by_hand::LastProbe::default(),
             probes: None,
             lock,
         };

@@ -1,8 +1,10 @@
 //! Checks a step that the user does by hand, and reports the mistakes.
 
+use std::collections::BTreeMap;
+
 use super::Worker;
 use crate::{
-    event::{RunEvent, Step},
+    event::{RunEvent, Step, TaskId},
     logic::{
         diagnose,
         findings::Diagnosis,
@@ -113,5 +115,37 @@ impl Worker {
             Box::new(Detail::Mistakes { diagnoses, local_headlines })
         });
         self.emit(Entry { event: RunEvent::Watched { node, step, wrong }, detail });
+    }
+}
+
+/// The last probe results, kept so that only changes are reported.
+#[derive(Debug, Default)]
+pub(super) struct LastProbe {
+    tasks: BTreeMap<TaskId, (bool, Vec<String>)>,
+    findings: Option<(Step, Vec<Diagnosis>)>,
+    fingerprint: Option<String>,
+}
+
+impl LastProbe {
+    /// Records the output of [`manual::fingerprint`], and returns whether it has changed.
+    fn update_fingerprint(&mut self, output: String) -> bool {
+        self.fingerprint.replace(output) != self.fingerprint
+    }
+
+    /// What a task's probe has printed last.
+    fn output(&self, task: &TaskId) -> &[String] {
+        self.tasks.get(task).map_or(&[], |(_, output)| output)
+    }
+
+    /// Records a task's probe result, and returns whether it has changed.
+    fn update_task(&mut self, task: &TaskId, passed: bool, output: &[String]) -> bool {
+        let current = (passed, output.to_vec());
+        self.tasks.insert(task.clone(), current.clone()) != Some(current)
+    }
+
+    /// Records the mistakes found in a step, and returns them if they have changed.
+    fn update_findings(&mut self, step: Step, mistakes: Vec<Diagnosis>) -> Option<Vec<Diagnosis>> {
+        let current = Some((step, mistakes.clone()));
+        (std::mem::replace(&mut self.findings, current.clone()) != current).then_some(mistakes)
     }
 }

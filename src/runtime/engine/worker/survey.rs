@@ -18,7 +18,6 @@ use crate::{
             job::JobResult,
             message::Message,
             observe::{self, examine::Examination},
-            scheduler::by_hand::manual_step,
         },
         ssh::{HostError, ScriptOutput},
     },
@@ -62,7 +61,7 @@ impl Worker {
         let process = surveyed.facts.process.as_ref().filter(|process| process.is_foreign());
         self.foreign_pid = process.map(|process| process.pid);
         // The tasks will be new, and have not been checked.
-        self.last_probe = manual_step::LastProbe::default();
+        self.last_probe = super::by_hand::LastProbe::default();
 
         self.report_survey(&surveyed);
         Ok(JobResult::Surveyed(Box::new(surveyed)))

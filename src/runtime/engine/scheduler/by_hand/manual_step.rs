@@ -3,7 +3,7 @@
 //! Once all probes pass, the step is credited to the user. Polling ignores barriers. A finished
 //! step is still polled while its node is idle, but keeps its outcome.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 
 use crate::runtime::engine::scheduler::{
     action::NextAction,
@@ -14,7 +14,6 @@ use crate::{
     event::{By, RunEvent, Step, StepOutcome, TaskId, TaskOutcome},
     logic::{
         diagnose::common_mistakes,
-        findings::Diagnosis,
         record::{Detail, Entry, guidance::ManualMode},
         script::{Task, task_name},
         steps::verify,
@@ -327,41 +326,5 @@ impl NodeProgress {
         } else {
             self.end_step(node, StepOutcome::Unchanged)
         }
-    }
-}
-
-/// The last probe results, kept so that only changes are reported.
-#[derive(Debug, Default)]
-pub struct LastProbe {
-    tasks: BTreeMap<TaskId, (bool, Vec<String>)>,
-    findings: Option<(Step, Vec<Diagnosis>)>,
-    fingerprint: Option<String>,
-}
-
-impl LastProbe {
-    /// Records the output of [`manual::fingerprint`], and returns whether it has changed.
-    pub fn update_fingerprint(&mut self, output: String) -> bool {
-        self.fingerprint.replace(output) != self.fingerprint
-    }
-
-    /// What a task's probe has printed last.
-    pub fn output(&self, task: &TaskId) -> &[String] {
-        self.tasks.get(task).map_or(&[], |(_, output)| output)
-    }
-
-    /// Records a task's probe result, and returns whether it has changed.
-    pub fn update_task(&mut self, task: &TaskId, passed: bool, output: &[String]) -> bool {
-        let current = (passed, output.to_vec());
-        self.tasks.insert(task.clone(), current.clone()) != Some(current)
-    }
-
-    /// Records the mistakes found in a step, and returns them if they have changed.
-    pub fn update_findings(
-        &mut self,
-        step: Step,
-        mistakes: Vec<Diagnosis>,
-    ) -> Option<Vec<Diagnosis>> {
-        let current = Some((step, mistakes.clone()));
-        (std::mem::replace(&mut self.findings, current.clone()) != current).then_some(mistakes)
     }
 }
