@@ -37,16 +37,15 @@ use super::{
     job::{Job, JobResult},
     message::Message,
     scheduler::{
-        NextAction,
-        by_hand::manual_step,
-        progress::{self, RunProgress},
+        NextAction, by_hand,
+        progress::{NodeProgress, Phase, RunProgress},
         schedule,
     },
     worker::Worker,
 };
 use crate::{
     cluster::MemberName,
-    event::{Ended, Intent, RunEvent, Step, state::Link},
+    event::{Ended, Intent, RunEvent, Step},
     logic::{
         findings::{Diagnosis, FindingId, Findings, Tag},
         plan::{Change, ChangeKind, Reconciler},
@@ -55,12 +54,8 @@ use crate::{
         spec::Application,
         steps::verify::measurement::proves_data_equal,
         survey::Facts,
-        training::manual::ShellUser,
     },
-    runtime::{
-        engine::scheduler::progress::Phase,
-        ssh::{Cancel, frame},
-    },
+    runtime::ssh::{Cancel, frame},
 };
 
 /// The receive timeout when no timer is pending.
@@ -298,7 +293,7 @@ impl Coordinator {
     /// Schedules another check of the manual steps, if the timer has expired.
     fn check_again(&mut self, now: Instant) {
         if self.next_check.is_some_and(|due| due <= now) {
-            self.next_check = self.run.check_again().then(|| now + manual_step::POLL_INTERVAL);
+            self.next_check = self.run.check_again().then(|| now + by_hand::POLL_INTERVAL);
         }
     }
 
@@ -308,7 +303,7 @@ impl Coordinator {
         connector: &Arc<dyn Connector>,
         inbox: &SyncSender<Message>,
     ) {
-        let is_starting = |progress: &progress::NodeProgress| {
+        let is_starting = |progress: &NodeProgress| {
             progress.is_starting_etcd() || progress.is_in_manual_step(Step::Start)
         };
         let needs_monitor = !self.run.is_changing() && self.run.nodes.values().any(is_starting);
@@ -318,7 +313,7 @@ impl Coordinator {
                 let stop = Cancel::default();
                 self.monitor = Some(stop.clone());
                 let interval = if self.run.leaves_a_start_to_user() {
-                    manual_step::POLL_INTERVAL
+                    by_hand::POLL_INTERVAL
                 } else {
                     quorum_monitor::POLL_INTERVAL
                 };
@@ -369,16 +364,8 @@ impl Coordinator {
                     }
                     Vec::new()
                 }
-                NextAction::BeginManualStep(step) => {
-                    self.run.begin_manual_step(&self.config, &node, step)
-                }
-                NextAction::Follow(step) => self.run.follow(&self.config, &node, step),
-                NextAction::PlanManualStep => {
-                    let user = match self.state.node(&node).map(|node| &node.link) {
-                        Some(Link::Up { user, .. }) => ShellUser(user),
-                        _ => ShellUser::ROOT,
-                    };
-                    self.run.plan_manual_step(&self.config, &node, user)
+                NextAction::ByHand(action) => {
+                    self.run.apply_manual_action(&self.config, &self.state, &node, action)
                 }
                 NextAction::Job(job) => {
                     jobs.push((node, job));
@@ -395,7 +382,7 @@ impl Coordinator {
         for (node, job) in jobs {
             if job.is_mutating() {
                 // Choosing to work by hand approves the tasks with which quorate assists.
-                if self.run.nodes.get(&node).is_some_and(|progress| progress.is_manual) {
+                if self.run.nodes.get(&node).is_some_and(NodeProgress::is_manual) {
                     self.emit_approval();
                 }
                 self.changing.insert(node.clone());
@@ -417,10 +404,7 @@ impl Coordinator {
         if self.run.stopping || !self.run.preflight_passed() || !self.config.is_mutating() {
             return false;
         }
-        // A run that follows the user always has such steps, and must still report a failure.
-        if self.run.selected.is_none()
-            && self.run.nodes.values().any(progress::NodeProgress::has_open_manual_step)
-        {
+        if self.run.awaits_manual_step() {
             return true;
         }
 

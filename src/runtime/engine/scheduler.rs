@@ -13,11 +13,8 @@ pub mod progress;
 pub mod round;
 pub mod undo;
 
+use self::progress::{NodeProgress, RunProgress, WriteCheck};
 pub use self::{action::NextAction, data_hash::HashRequest};
-use self::{
-    by_hand::{follow, manual_step},
-    progress::{NodeProgress, RunProgress, WriteCheck},
-};
 use super::{
     config::RunConfig,
     job::{Job, VerifyCheck},
@@ -67,17 +64,17 @@ fn next_action(
         return peer_copy::abort_wait(run, copy);
     }
     if progress.failed() {
-        return manual_step::next_action(run, progress);
+        return by_hand::next_check(run, progress);
     }
-    if let Some(action) = follow::next_action(config, run, name, progress) {
+    if let Some(action) = by_hand::follow_user(config, run, name, progress) {
         return Some(action);
     }
 
     match progress.ended.get(&progress.step) {
         None => action_in_step(config, run, name, progress),
-        Some(StepOutcome::Stopped) => manual_step::next_action(run, progress),
+        Some(StepOutcome::Stopped) => by_hand::next_check(run, progress),
         Some(_) => enter_next_step(config, run, name, progress)
-            .or_else(|| manual_step::next_action(run, progress)),
+            .or_else(|| by_hand::next_check(run, progress)),
     }
 }
 
@@ -101,10 +98,8 @@ fn enter_next_step(
     let step = step_after(config, run, progress.step)?;
     if may_enter(config, run, name, step) {
         Some(NextAction::GoTo(step))
-    } else if manual_step::may_begin(config, run, progress, step) {
-        Some(NextAction::BeginManualStep(step))
     } else {
-        None
+        by_hand::begin_if_requested(config, run, progress, step)
     }
 }
 
@@ -117,7 +112,7 @@ fn action_in_step(
 ) -> Option<NextAction> {
     // Take over a manual step once the user allows it.
     let is_allowed = run.allows(name, progress.step);
-    if progress.is_manual && is_allowed && may_enter(config, run, name, progress.step) {
+    if progress.is_manual() && is_allowed && may_enter(config, run, name, progress.step) {
         return Some(NextAction::GoTo(progress.step));
     }
     if progress.surveyed.is_none() {
@@ -126,18 +121,15 @@ fn action_in_step(
 
     match progress.step {
         Step::Preflight => Some(NextAction::EndStep(StepOutcome::Unchanged)),
-        _ if progress.is_manual => manual_step::next_action(run, progress),
+        _ if progress.is_manual() => by_hand::next_check(run, progress),
         Step::Verify => verify(config, run, name, progress),
         _ if !progress.tasks.planned => Some(NextAction::PlanStep),
         _ if !progress.tasks.probed => {
             Some(NextAction::Job(Job::Probe(progress.tasks.todo.iter().cloned().collect())))
         }
         step if run.is_held(name, progress) => {
-            if manual_step::may_begin(config, run, progress, step) {
-                Some(NextAction::BeginManualStep(step))
-            } else {
-                manual_step::next_action(run, progress)
-            }
+            by_hand::begin_if_requested(config, run, progress, step)
+                .or_else(|| by_hand::next_check(run, progress))
         }
         _ if waits_for_another(config, run, progress) => None,
         _ => Some(next_task_action(config, run, progress)),
@@ -159,7 +151,7 @@ fn waits_for_another(config: &RunConfig, run: &RunProgress, progress: &NodeProgr
     let will_run = run.takes_part(first)
         && run.allows(first, step)
         && !other.failed()
-        && !other.is_manual
+        && !other.is_manual()
         && !other.ended.contains_key(&step);
     let is_same = |open: &Task| open.id == task.id;
     let has_run = other.step == step && other.tasks.probed && !other.tasks.todo.iter().any(is_same);

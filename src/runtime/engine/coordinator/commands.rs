@@ -9,7 +9,7 @@ use crate::{
     logic::record::{Detail, Entry, guidance::ManualMode},
     runtime::engine::{
         command::RunCommand,
-        scheduler::{by_hand::manual_step, pause::ChangeLimit},
+        scheduler::{by_hand, pause::ChangeLimit},
     },
 };
 
@@ -94,11 +94,11 @@ impl Coordinator {
         let mode = self.run.manual_mode(&self.config);
         let events = self.run.watch_manual_step(nodes, step, mode);
         self.emit_all(events);
-        self.next_check = Some(Instant::now() + manual_step::POLL_INTERVAL);
+        self.next_check = Some(Instant::now() + by_hand::POLL_INTERVAL);
     }
 
     fn recheck(&mut self, is_delayed: bool) {
-        let delay = if is_delayed { manual_step::RECHECK_DELAY } else { Duration::ZERO };
+        let delay = if is_delayed { by_hand::RECHECK_DELAY } else { Duration::ZERO };
         let due = Instant::now() + delay;
         // Continuous typing must not postpone the next check.
         self.next_check = self.next_check.map(|scheduled| scheduled.min(due));

@@ -67,7 +67,7 @@ impl Coordinator {
     fn is_running_step(&self, step: Step) -> bool {
         self.run.nodes.iter().any(|(name, node)| {
             self.run.takes_part(name)
-                && !node.is_manual
+                && !node.is_manual()
                 && !node.failed()
                 && node.step == step
                 && !node.ended.contains_key(&step)

@@ -1,5 +1,6 @@
 //! The scheduler's decision for one node.
 
+use super::by_hand::ManualAction;
 use crate::{
     event::{Step, StepOutcome},
     runtime::engine::job::Job,
@@ -11,11 +12,6 @@ pub enum NextAction {
     GoTo(Step),
     /// Build the tasks of the node's current step.
     PlanStep,
-    /// Begin a step that the user does by hand.
-    BeginManualStep(Step),
-    /// Leave this step to a user whom the run follows.
-    Follow(Step),
-    /// Build the tasks of the step that the user does, or watches.
-    PlanManualStep,
+    ByHand(ManualAction),
     EndStep(StepOutcome),
 }

@@ -53,13 +53,13 @@ impl RunProgress {
         self.round().is_some()
             && !self.stopping
             && !self.allows(node, progress.step)
-            && (progress.is_manual || progress.tasks.probed)
+            && (progress.is_manual() || progress.tasks.probed)
             && open_tasks(progress).next().is_some()
     }
 
     /// Whether the user has a checklist open.
     pub fn is_watched(&self) -> bool {
-        self.nodes.values().any(|node| node.manual_step.is_some())
+        self.nodes.values().any(NodeProgress::is_watched)
     }
 
     /// Whether the user is still busy with the current round, or looks at its checklist.
@@ -104,7 +104,7 @@ impl RunProgress {
         // A check of a checklist can outlast its shell, and must not interrupt the pause.
         let is_working = |(name, node): (&MemberName, &NodeProgress)| {
             let is_waiting = node.ended.contains_key(&node.step) || self.is_held(name, node);
-            node.busy && !is_waiting && node.manual_step.is_none()
+            node.busy && !is_waiting && !node.is_watched()
         };
         if nodes().any(is_working) {
             return None;

@@ -8,7 +8,10 @@ use std::{
     time::Duration,
 };
 
-use super::pause::ChangeLimit;
+use super::{
+    by_hand::{ManualWork, Polling},
+    pause::ChangeLimit,
+};
 use crate::{
     cluster::MemberName,
     event::{By, Remedy, RunEvent, Step, StepOutcome, TaskOutcome},
@@ -16,10 +19,7 @@ use crate::{
         diagnose::evidence::Evidence,
         findings::{Key, found, values},
         reconcile::{Approval, Assessment, address::old_address, assigned_tasks},
-        record::{
-            Detail, Entry,
-            guidance::{ManualMode, PausedChange},
-        },
+        record::{Detail, Entry, guidance::PausedChange},
         script::{Task, task_name},
         steps::{
             Assignment, ExistingCluster, NodeContext, Role, SurveyedNode,
@@ -44,10 +44,7 @@ pub struct RunProgress {
     pub phase: Phase,
     /// The last step that each node may run.
     pub run_until: BTreeMap<MemberName, Step>,
-    /// The node on the user's screen, once the run follows their work on all nodes.
-    pub selected: Option<MemberName>,
-    /// How often the manual steps were polled.
-    pub polls: usize,
+    pub polling: Polling,
     pub change_limit: ChangeLimit,
     /// The change that the run last paused before.
     pub paused_change: Option<PausedChange>,
@@ -121,16 +118,8 @@ pub struct NodeProgress {
     pub surveyed: Option<SurveyedNode>,
     pub step: Step,
     pub tasks: StepTasks,
-    /// The current step is done by hand, so quorate only checks it.
-    pub is_manual: bool,
-    /// The step that the user does here, or is still watching.
-    pub manual_step: Option<ManualStep>,
-    /// `None` unless the run expects a setup by hand.
-    pub open_steps: Option<OpenSteps>,
-    /// The user has verified the cluster manually. quorate still runs its own checks.
-    pub verified_manually: bool,
-    /// The user has listed the members, so Verify by hand needs no test value.
-    pub has_listed_members: bool,
+    /// `None` as long as quorate does all the work on this node.
+    pub by_hand: Option<ManualWork>,
     /// The earliest step being undone, and the queue of tasks to undo.
     pub undo: Option<(Step, VecDeque<Task>)>,
     pub peer_copies: PeerCopies,
@@ -155,16 +144,6 @@ pub struct StepTasks {
     pub todo: VecDeque<Task>,
     /// A task has changed something.
     pub changed: bool,
-}
-
-/// The steps of a setup that are not done on a node.
-#[derive(Clone, Debug, Default)]
-pub struct OpenSteps {
-    pub latest: BTreeSet<Step>,
-    /// The steps that were open after Preflight, without those that quorate has worked on since.
-    pub left_to_user: BTreeSet<Step>,
-    /// The next probe is due.
-    pub is_due: bool,
 }
 
 /// Files and packages that a failed node can copy from its peers.
@@ -193,21 +172,6 @@ pub struct Locks {
     pub(super) conflict: Option<MemberName>,
 }
 
-/// A step that the user does on a node, or still watches after it has ended.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ManualStep {
-    pub step: Step,
-    pub mode: ManualMode,
-    /// `None` until they are built from a new survey.
-    pub tasks: Option<Vec<Task>>,
-    /// The task that quorate runs next for the user.
-    pub automatic: Option<Task>,
-    /// The next check is due.
-    pub due: bool,
-    /// An earlier check found the step incomplete.
-    pub was_incomplete: bool,
-}
-
 /// The state of the search for one missing item.
 #[derive(Clone, Debug)]
 pub struct DonorSearch {
@@ -229,11 +193,7 @@ impl NodeProgress {
             surveyed: None,
             step,
             tasks: StepTasks::default(),
-            is_manual: false,
-            manual_step: None,
-            open_steps: None,
-            verified_manually: false,
-            has_listed_members: false,
+            by_hand: None,
             undo: None,
             peer_copies: PeerCopies::default(),
             verified: false,
@@ -389,8 +349,7 @@ impl RunProgress {
         self.record_lock(config, node, &result);
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         progress.busy = false;
-        // The polls of a followed node are no part of a step that quorate takes over.
-        if self.selected.is_none() || progress.manual_step.is_none() {
+        if !progress.is_only_polled(&self.polling) {
             progress.busy_ms += took_ms;
         }
 
@@ -423,7 +382,7 @@ impl RunProgress {
             JobResult::Locked | JobResult::Unlocked => Vec::new(),
             JobResult::LockConflict(finding) => self.record_lock_conflict(node, *finding),
             JobResult::ManualStepChecked(open) => {
-                progress.record_check(node, open.as_ref(), self.selected.as_ref())
+                progress.record_check(node, open.as_ref(), &self.polling)
             }
             JobResult::OpenSteps(steps) => self.record_open_steps(node, steps),
             JobResult::Undone(outcome) => self.record_undo(config, node, &outcome),
@@ -460,7 +419,7 @@ impl RunProgress {
             }
             JobResult::Cancelled => {
                 progress.canceled = true;
-                if progress.is_manual {
+                if progress.is_manual() {
                     // Only a check was interrupted. The step stays the user's.
                     return Vec::new();
                 }
@@ -603,7 +562,7 @@ impl NodeProgress {
         will_retry: bool,
     ) -> Vec<Entry> {
         // The user's shell survives a long outage, so its checklist has to as well.
-        let will_retry = will_retry || self.is_manual;
+        let will_retry = will_retry || self.is_manual();
         self.surveyed = None;
         self.given_up = !will_retry;
 
@@ -622,31 +581,20 @@ impl NodeProgress {
             TaskOutcome::Changed => self.tasks.changed = true,
             TaskOutcome::Unchanged | TaskOutcome::Differs { .. } => {}
         }
-        if self.is_manual {
+        if self.is_manual() {
             self.finish_automatic_task();
         } else if let Some(task) = self.tasks.todo.pop_front() {
             if task.resurvey {
                 self.surveyed = None;
             }
-            if task_name::earns_credit(&task.id)
-                && let Some(open) = &mut self.open_steps
-            {
-                open.left_to_user.remove(&task.id.step);
-            }
+            self.take_credit(&task.id);
         }
         Vec::new()
     }
 
     pub(crate) fn end_step(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<Entry> {
-        let is_users_work = matches!(outcome, StepOutcome::Done | StepOutcome::Unchanged)
-            && self.open_steps.as_ref().is_some_and(|open| open.left_to_user.contains(&self.step));
-        if is_users_work {
-            self.end_step_by(node, StepOutcome::Done, By::Person)
-        } else if self.verified_manually && self.step == Step::Verify {
-            self.end_step_by(node, outcome, By::Person)
-        } else {
-            self.end_step_by(node, outcome, By::Quorate)
-        }
+        let (outcome, by) = self.credit(outcome);
+        self.end_step_by(node, outcome, by)
     }
 
     pub(super) fn end_step_by(
@@ -691,11 +639,6 @@ impl NodeProgress {
     pub fn go_to(&mut self, step: Step) {
         self.step = step;
         self.tasks = StepTasks::default();
-        // After a manual step, the facts may be stale.
-        if self.is_manual || self.manual_step.is_some() {
-            self.surveyed = None;
-        }
-        self.is_manual = false;
-        self.manual_step = self.kept_manual_step().cloned();
+        self.leave_manual_step();
     }
 }

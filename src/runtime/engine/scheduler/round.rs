@@ -97,7 +97,7 @@ impl RunProgress {
         for progress in self.nodes.values_mut() {
             progress.ended.retain(|step, _| *step == Step::Preflight);
             progress.busy_ms = 0;
-            progress.open_steps = None;
+            progress.forget_open_steps();
             progress.go_to(Step::Preflight);
         }
     }

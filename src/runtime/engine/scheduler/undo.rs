@@ -53,7 +53,7 @@ impl RunProgress {
         let has_undo = !undo.is_empty();
         if has_undo {
             progress.undo = Some((step, undo));
-            progress.manual_step = None;
+            progress.stop_watching();
         }
         has_undo
     }
@@ -83,10 +83,7 @@ impl RunProgress {
         progress.undo = None;
         progress.surveyed = None;
         progress.verified = false;
-        if let Some(open) = &mut progress.open_steps {
-            let undone = Step::BOOTSTRAP.into_iter().filter(|later| *later >= step);
-            open.left_to_user.extend(undone.filter(|later| later.has_tasks()));
-        }
+        progress.reopen_for_user(step);
         progress.tasks.todo.clear();
         progress.go_to(previous.unwrap_or(step));
         if let Some(previous) = previous {

@@ -6,26 +6,30 @@
 
 use std::collections::BTreeSet;
 
-use crate::runtime::engine::scheduler::{
-    action::NextAction,
-    progress::{ManualStep, NodeProgress, Phase, RunProgress},
-};
+use super::{ManualAction, ManualStep, OpenSteps, Polling};
 use crate::{
     cluster::MemberName,
-    event::{RunEvent, Step},
+    event::{RunEvent, Step, TaskId},
     logic::{
         record::{Detail, Entry, guidance::ManualMode},
         script::task_name,
         steps::{NodeContext, setup_tasks},
     },
-    runtime::engine::{config::RunConfig, job::Job},
+    runtime::engine::{
+        config::RunConfig,
+        job::Job,
+        scheduler::{
+            NextAction,
+            progress::{NodeProgress, Phase, RunProgress},
+        },
+    },
 };
 
 /// The checklist of a node that is neither selected nor changing is checked once in this many polls.
 const POLLS_PER_IDLE_CHECK: usize = 5;
 
 /// The next action of a node that has not failed, if following it needs one.
-pub(crate) fn next_action(
+pub(crate) fn follow_user(
     config: &RunConfig,
     run: &RunProgress,
     name: &MemberName,
@@ -49,15 +53,15 @@ pub(crate) fn next_action(
     } else if has_ended {
         step != Step::Verify || run.all_ended(Step::Start)
     } else {
-        progress.is_manual && !progress.is_in_manual_step(step)
+        progress.is_manual() && !progress.is_in_manual_step(step)
     };
-    begins.then_some(NextAction::Follow(step))
+    begins.then_some(NextAction::ByHand(ManualAction::Follow(step)))
 }
 
 fn needs_open_steps(config: &RunConfig, run: &RunProgress, progress: &NodeProgress) -> bool {
     // A student can use another terminal from Preflight on, whatever the screen shows.
-    let expects_user = run.selected.is_some() || config.awaits_student();
-    let is_due = progress.open_steps.as_ref().is_none_or(|open| open.is_due && progress.is_manual);
+    let expects_user = run.polling.selected.is_some() || config.awaits_student();
+    let is_due = progress.open_steps().is_none_or(|open| open.is_due && progress.is_manual());
     expects_user && is_due && matches!(run.phase, Phase::Steps)
 }
 
@@ -69,7 +73,7 @@ fn find_open_steps(config: &RunConfig, name: &MemberName, progress: &NodeProgres
     let tasks = Step::BOOTSTRAP.into_iter().flat_map(|step| setup_tasks(step, &node));
     Some(Job::FindOpenSteps {
         tasks: tasks.filter(|task| task_name::earns_credit(&task.id)).collect(),
-        only_if_changed: progress.open_steps.is_some(),
+        only_if_changed: progress.open_steps().is_some(),
     })
 }
 
@@ -85,7 +89,7 @@ fn step_before(step: Step) -> Step {
 impl RunProgress {
     /// Follows the user from now on, with `node` on their screen.
     pub fn select(&mut self, node: MemberName) -> Option<Entry> {
-        if let Some(watch) = &mut self.nodes.get_mut(&node)?.manual_step {
+        if let Some(watch) = self.nodes.get_mut(&node)?.manual_step_mut() {
             watch.due = true;
         }
         if matches!(self.phase, Phase::Verifying) {
@@ -95,13 +99,13 @@ impl RunProgress {
             }
         }
 
-        let is_first = self.selected.replace(node).is_none();
+        let is_first = self.polling.selected.replace(node).is_none();
         is_first.then(|| Entry::new(RunEvent::Unknown, Detail::Following))
     }
 
     /// Whether the run itself chooses the manual steps of this node.
-    pub fn follows(&self, node: &MemberName) -> bool {
-        self.selected.is_some()
+    pub(super) fn follows(&self, node: &MemberName) -> bool {
+        self.polling.selected.is_some()
             && matches!(self.phase, Phase::Steps | Phase::Verifying)
             && !self.allows(node, Step::Verify)
             && self.nodes.get(node).is_some_and(|progress| !progress.failed())
@@ -125,12 +129,17 @@ impl RunProgress {
     }
 
     /// Leaves `step` to the user, and starts checking it.
-    pub fn follow(&mut self, config: &RunConfig, node: &MemberName, step: Step) -> Vec<Entry> {
+    pub(super) fn follow(
+        &mut self,
+        config: &RunConfig,
+        node: &MemberName,
+        step: Step,
+    ) -> Vec<Entry> {
         let mode = self.manual_mode(config);
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
-        progress.manual_step = Some(ManualStep::new(step, mode));
+        progress.by_hand.get_or_insert_default().step = Some(ManualStep::new(step, mode));
         progress.tasks.todo.clear();
-        if let Some(open) = &mut progress.open_steps {
+        if let Some(open) = progress.open_steps_mut() {
             open.is_due = true;
         }
 
@@ -146,17 +155,18 @@ impl RunProgress {
 
     /// Marks the checks of one poll as due. Returns `false` if nothing is being polled.
     pub fn check_again(&mut self) -> bool {
-        self.polls += 1;
-        for (turn, (name, progress)) in (self.polls..).zip(&mut self.nodes) {
-            if let Some(open) = &mut progress.open_steps {
-                open.is_due = self.selected.is_some();
+        let Polling { selected, count } = &mut self.polling;
+        *count += 1;
+        for (turn, (name, progress)) in (*count..).zip(&mut self.nodes) {
+            if let Some(open) = progress.open_steps_mut() {
+                open.is_due = selected.is_some();
             }
-            if let Some(watch) = &mut progress.manual_step {
-                let is_shown = self.selected.as_ref().is_none_or(|selected| selected == name);
+            if let Some(watch) = progress.manual_step_mut() {
+                let is_shown = selected.as_ref().is_none_or(|selected| selected == name);
                 watch.due |= is_shown || turn % POLLS_PER_IDLE_CHECK == 0;
             }
         }
-        self.is_watched() || self.selected.is_some()
+        selected.is_some() || self.is_watched()
     }
 
     /// Records the result of [`Job::FindOpenSteps`].
@@ -166,11 +176,12 @@ impl RunProgress {
         found: Option<BTreeSet<Step>>,
     ) -> Vec<Entry> {
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
-        let is_first = progress.open_steps.is_none();
-        let open = progress.open_steps.get_or_insert_default();
+        let work = progress.by_hand.get_or_insert_default();
+        let is_first = work.open_steps.is_none();
+        let open = work.open_steps.get_or_insert_default();
         open.is_due = false;
         let Some(steps) = found else { return Vec::new() };
-        if let Some(watch) = &mut progress.manual_step {
+        if let Some(watch) = &mut work.step {
             watch.due = true;
         }
 
@@ -199,5 +210,36 @@ impl RunProgress {
         }
         progress.ended.retain(|ended, _| *ended < step);
         progress.go_to(step_before(step));
+    }
+}
+
+impl NodeProgress {
+    /// quorate has run this task, so its step no longer counts as the user's.
+    pub(crate) fn take_credit(&mut self, task: &TaskId) {
+        if let Some(open) = self.open_steps_mut().filter(|_| task_name::earns_credit(task)) {
+            open.left_to_user.remove(&task.step);
+        }
+    }
+
+    /// After an undo, the user can earn the credit for `step` and the later ones again.
+    pub(crate) fn reopen_for_user(&mut self, step: Step) {
+        if let Some(open) = self.open_steps_mut() {
+            let undone = Step::BOOTSTRAP.into_iter().filter(|later| *later >= step);
+            open.left_to_user.extend(undone.filter(|later| later.has_tasks()));
+        }
+    }
+
+    pub(crate) fn forget_open_steps(&mut self) {
+        if let Some(work) = &mut self.by_hand {
+            work.open_steps = None;
+        }
+    }
+
+    fn open_steps(&self) -> Option<&OpenSteps> {
+        self.by_hand.as_ref()?.open_steps.as_ref()
+    }
+
+    fn open_steps_mut(&mut self) -> Option<&mut OpenSteps> {
+        self.by_hand.as_mut()?.open_steps.as_mut()
     }
 }

@@ -3,54 +3,54 @@
 //! Once all probes pass, the step is credited to the user. Polling ignores barriers. A finished
 //! step is still polled while its node is idle, but keeps its outcome.
 
-use std::time::Duration;
-
-use crate::runtime::engine::scheduler::{
-    action::NextAction,
-    progress::{ManualStep, NodeProgress, RunProgress},
-};
+use super::{ManualAction, ManualStep, Polling, Turn};
 use crate::{
     cluster::MemberName,
-    event::{By, RunEvent, Step, StepOutcome, TaskId, TaskOutcome},
+    event::{By, RunEvent, Step, StepOutcome, TaskId, TaskOutcome, state::Link},
     logic::{
         diagnose::common_mistakes,
         record::{Detail, Entry, guidance::ManualMode},
+        run_view::RunView,
         script::{Task, task_name},
         steps::verify,
         training::manual::{self, Assistance, ShellUser},
     },
-    runtime::engine::{config::RunConfig, job::Job},
+    runtime::engine::{
+        config::RunConfig,
+        job::Job,
+        scheduler::{
+            NextAction,
+            progress::{NodeProgress, RunProgress},
+        },
+    },
 };
 
-pub const POLL_INTERVAL: Duration = Duration::from_secs(2);
-/// Long enough for most typed commands to finish.
-pub const RECHECK_DELAY: Duration = Duration::from_millis(500);
-
-/// Whether the user may start `step` manually on a node.
-pub fn may_begin(
+/// Begins `step` by hand, if the user has asked for that, and the run allows it.
+pub(crate) fn begin_if_requested(
     config: &RunConfig,
     run: &RunProgress,
     progress: &NodeProgress,
     step: Step,
-) -> bool {
-    let wanted = progress.manual_step.as_ref().is_some_and(|watch| watch.step == step);
-    wanted && config.is_mutating() && run.preflight_passed() && !run.stopping
+) -> Option<NextAction> {
+    let wanted = progress.manual_step().is_some_and(|watch| watch.step == step);
+    let may_begin = wanted && config.is_mutating() && run.preflight_passed() && !run.stopping;
+    may_begin.then_some(NextAction::ByHand(ManualAction::Begin(step)))
 }
 
 /// What a node does next for the step that the user does there, or still watches.
-pub fn next_action(run: &RunProgress, progress: &NodeProgress) -> Option<NextAction> {
+pub(crate) fn next_check(run: &RunProgress, progress: &NodeProgress) -> Option<NextAction> {
     let open = if run.stopping { None } else { progress.open_manual_step() };
     let watch = open.or(progress.kept_manual_step()).filter(|watch| watch.due)?;
     Some(match (&progress.surveyed, &watch.tasks, &watch.automatic) {
         (None, ..) => NextAction::Job(Job::SURVEY),
-        (_, None, _) => NextAction::PlanManualStep,
+        (_, None, _) => NextAction::ByHand(ManualAction::Plan),
         (.., Some(task)) if open.is_some() => NextAction::Job(Job::Apply(Box::new(task.clone()))),
         (_, Some(tasks), _) => NextAction::Job(Job::CheckManualStep(watch.step, tasks.clone())),
     })
 }
 
 impl ManualStep {
-    pub(crate) fn new(step: Step, mode: ManualMode) -> Self {
+    pub(super) fn new(step: Step, mode: ManualMode) -> Self {
         Self { step, mode, tasks: None, automatic: None, due: true, was_incomplete: false }
     }
 }
@@ -86,9 +86,9 @@ impl RunProgress {
             }
 
             // If the step is already in progress, an earlier check found it incomplete.
-            let is_begun = progress.is_manual && progress.step == step;
+            let is_begun = progress.is_manual() && progress.step == step;
             let was_incomplete = is_begun && progress.tasks.announced;
-            progress.manual_step =
+            progress.by_hand.get_or_insert_default().step =
                 Some(ManualStep { was_incomplete, ..ManualStep::new(step, mode) });
             if is_begun || has_ended {
                 progress.surveyed = None;
@@ -107,8 +107,9 @@ impl RunProgress {
 
         let mut events = Vec::new();
         for (node, progress) in &mut self.nodes {
-            if !std::mem::replace(&mut progress.has_listed_members, true)
-                && let Some(watch) = &mut progress.manual_step
+            let work = progress.by_hand.get_or_insert_default();
+            if !std::mem::replace(&mut work.has_listed_members, true)
+                && let Some(watch) = &mut work.step
                 && watch.step == Step::Verify
             {
                 watch.tasks = None;
@@ -121,16 +122,19 @@ impl RunProgress {
     }
 
     /// Builds the tasks of the step that is watched.
-    pub fn plan_manual_step(
+    pub(super) fn plan_manual_step(
         &mut self,
         config: &RunConfig,
+        view: &RunView,
         node: &MemberName,
-        login_user: ShellUser<'_>,
     ) -> Vec<Entry> {
         let Some(progress) = self.nodes.get(node) else { return Vec::new() };
-        let Some(ManualStep { step, mode, .. }) = progress.manual_step else { return Vec::new() };
+        let Some(&ManualStep { step, mode, .. }) = progress.manual_step() else {
+            return Vec::new();
+        };
         let is_open = progress.open_manual_step().is_some();
-        let has_listed_members = progress.has_listed_members;
+        let has_listed_members =
+            progress.by_hand.as_ref().is_some_and(|work| work.has_listed_members);
         // A step that has ended is only checked.
         let mode = if is_open { mode } else { ManualMode::Watch };
         let assistance = match mode {
@@ -140,7 +144,10 @@ impl RunProgress {
         };
         // A change to an existing cluster is done in a root shell, like the exercise that needs it.
         let is_lab_setup = config.machines.is_lab() && self.round().is_none();
-        let user = if is_lab_setup { login_user } else { ShellUser::ROOT };
+        let user = match view.node(node).map(|node| &node.link) {
+            Some(Link::Up { user, .. }) if is_lab_setup => ShellUser(user),
+            _ => ShellUser::ROOT,
+        };
 
         let tasks = self.build_tasks(config, node, |context| {
             if mode == ManualMode::Probe {
@@ -156,7 +163,7 @@ impl RunProgress {
 
         let planned = checklist_entry(node, step, mode, &tasks);
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
-        if let Some(watch) = &mut progress.manual_step {
+        if let Some(watch) = progress.manual_step_mut() {
             watch.tasks = Some(tasks);
         }
 
@@ -175,7 +182,7 @@ impl RunProgress {
         let followed: Vec<_> =
             self.nodes.keys().filter(|name| self.follows(name)).cloned().collect();
         for (_, progress) in self.nodes.iter_mut().filter(|(name, _)| !followed.contains(name)) {
-            if progress.manual_step.take().is_some() && !progress.is_manual && !in_round {
+            if progress.stop_watching() && !progress.is_manual() && !in_round {
                 // The user may have changed the node, so its facts are stale.
                 progress.surveyed = None;
             }
@@ -183,7 +190,7 @@ impl RunProgress {
     }
 
     /// Begins a step by hand. The node is surveyed, since the user may have changed anything.
-    pub fn begin_manual_step(
+    pub(super) fn begin_manual_step(
         &mut self,
         config: &RunConfig,
         node: &MemberName,
@@ -191,13 +198,14 @@ impl RunProgress {
     ) -> Vec<Entry> {
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         debug_assert!(config.is_mutating(), "read-only runs have no manual steps");
-        let watch = progress.manual_step.clone();
+        let watch = progress.manual_step().cloned();
         // In a round, the node has entered the step to probe it.
         if progress.step != step {
             progress.go_to(step);
         }
-        progress.manual_step = watch;
-        progress.is_manual = true;
+        let work = progress.by_hand.get_or_insert_default();
+        work.step = watch;
+        work.turn = Turn::User;
         progress.surveyed = None;
         vec![watch_event(node, step)]
     }
@@ -228,21 +236,21 @@ impl NodeProgress {
     }
 
     /// Whether the node has an unfinished manual step.
-    pub fn has_open_manual_step(&self) -> bool {
-        self.manual_step.is_some() && self.kept_manual_step().is_none()
+    pub(super) fn has_open_manual_step(&self) -> bool {
+        self.is_watched() && self.kept_manual_step().is_none()
     }
 
     /// The manual step, if the node is in it.
     fn open_manual_step(&self) -> Option<&ManualStep> {
-        if !self.is_manual || !self.has_open_manual_step() {
+        if !self.is_manual() || !self.has_open_manual_step() {
             return None;
         }
-        self.manual_step.as_ref().filter(|watch| watch.step == self.step)
+        self.manual_step().filter(|watch| watch.step == self.step)
     }
 
     /// The finished step that the user keeps watching while the node does the next one.
-    pub(crate) fn kept_manual_step(&self) -> Option<&ManualStep> {
-        self.manual_step.as_ref().filter(|watch| self.ended.contains_key(&watch.step))
+    fn kept_manual_step(&self) -> Option<&ManualStep> {
+        self.manual_step().filter(|watch| self.ended.contains_key(&watch.step))
     }
 
     /// Announces the watch and drops the old survey.
@@ -253,23 +261,23 @@ impl NodeProgress {
     }
 
     pub(crate) fn finish_automatic_task(&mut self) {
-        if let Some(watch) = &mut self.manual_step {
+        if let Some(watch) = self.manual_step_mut() {
             watch.automatic = None;
             watch.due = true;
         }
     }
 
-    /// Records the result of a check, and ends the step if all its tasks are done. See
-    /// [`RunProgress::selected`].
+    /// Records the result of a check, and ends the step if all its tasks are done.
     pub(crate) fn record_check(
         &mut self,
         node: &MemberName,
         open: Option<&TaskId>,
-        selected: Option<&MemberName>,
+        Polling { selected, .. }: &Polling,
     ) -> Vec<Entry> {
         let is_in_step = self.open_manual_step().is_some();
+        let Some(work) = &mut self.by_hand else { return Vec::new() };
         // Without tasks, the result belongs to an earlier watch.
-        let Some(watch) = self.manual_step.as_mut().filter(|watch| watch.tasks.is_some()) else {
+        let Some(watch) = work.step.as_mut().filter(|watch| watch.tasks.is_some()) else {
             return Vec::new();
         };
         watch.due = false;
@@ -282,7 +290,7 @@ impl NodeProgress {
             let is_automatic = task_name::is_extra(&task.id.name)
                 || (watch.mode == ManualMode::Assist && task.command.is_none());
             match watch.mode {
-                ManualMode::Probe => self.manual_step = None,
+                ManualMode::Probe => work.step = None,
                 _ if is_automatic => {
                     watch.automatic = Some(task.clone());
                     watch.due = true;
@@ -296,35 +304,31 @@ impl NodeProgress {
         let was_incomplete = std::mem::take(&mut watch.was_incomplete);
         if watch.mode == ManualMode::Probe {
             let next = self.step.next().filter(|step| step.has_tasks());
-            self.manual_step = next.map(|step| ManualStep::new(step, ManualMode::Probe));
+            work.step = next.map(|step| ManualStep::new(step, ManualMode::Probe));
         }
 
         if self.step == Step::Verify {
             // quorate verifies the cluster itself, and then ends the step.
-            let is_users_node = selected.is_none_or(|selected| selected == node);
-            let first_time = was_incomplete
-                && is_users_node
-                && !std::mem::replace(&mut self.verified_manually, true);
+            let is_users_node = selected.as_ref().is_none_or(|selected| selected == node);
+            let first_time =
+                was_incomplete && is_users_node && !std::mem::replace(&mut work.has_verified, true);
             return if first_time { ended_tasks } else { Vec::new() };
         }
         if selected.is_some() && self.step != Step::Start {
             // The checklist moves on to the next step.
-            self.manual_step = None;
+            work.step = None;
         }
-        ended_tasks.into_iter().chain(self.end_manual_step(node, was_incomplete)).collect()
-    }
 
-    /// Without [`Self::open_steps`], the step is the user's if a check has found it incomplete.
-    fn end_manual_step(&mut self, node: &MemberName, was_incomplete: bool) -> Vec<Entry> {
-        self.is_manual = false;
+        work.turn = Turn::Quorate;
         self.surveyed = None;
-
-        if was_incomplete && self.open_steps.is_none() {
+        // Without the open steps, a step is the user's if a check has found it incomplete.
+        let ended = if was_incomplete && work.open_steps.is_none() {
             self.end_step_by(node, StepOutcome::Done, By::Person)
         } else if was_incomplete || self.tasks.changed {
             self.end_step(node, StepOutcome::Done)
         } else {
             self.end_step(node, StepOutcome::Unchanged)
-        }
+        };
+        ended_tasks.into_iter().chain(ended).collect()
     }
 }
