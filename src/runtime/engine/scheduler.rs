@@ -13,7 +13,7 @@ pub mod progress;
 pub mod round;
 pub mod undo;
 
-use self::progress::{NodeProgress, RunProgress, WriteCheck};
+use self::progress::{NodeProgress, RunProgress, TaskStage, WriteCheck};
 pub use self::{action::NextAction, data_hash::HashRequest};
 use super::{
     config::RunConfig,
@@ -123,8 +123,8 @@ fn action_in_step(
         Step::Preflight => Some(NextAction::EndStep(StepOutcome::Unchanged)),
         _ if progress.is_manual() => by_hand::next_check(run, progress),
         Step::Verify => verify(config, run, name, progress),
-        _ if !progress.tasks.planned => Some(NextAction::PlanStep),
-        _ if !progress.tasks.probed => {
+        _ if progress.tasks.stage == TaskStage::Unplanned => Some(NextAction::PlanStep),
+        _ if progress.tasks.stage == TaskStage::Planned => {
             Some(NextAction::Job(Job::Probe(progress.tasks.todo.iter().cloned().collect())))
         }
         step if run.is_held(name, progress) => {
@@ -154,7 +154,9 @@ fn waits_for_another(config: &RunConfig, run: &RunProgress, progress: &NodeProgr
         && !other.is_manual()
         && !other.ended.contains_key(&step);
     let is_same = |open: &Task| open.id == task.id;
-    let has_run = other.step == step && other.tasks.probed && !other.tasks.todo.iter().any(is_same);
+    let has_run = other.step == step
+        && other.tasks.stage == TaskStage::Probed
+        && !other.tasks.todo.iter().any(is_same);
     will_run && !has_run
 }
 
@@ -174,7 +176,7 @@ fn verify(
     name: &MemberName,
     progress: &NodeProgress,
 ) -> Option<NextAction> {
-    if !progress.tasks.planned {
+    if progress.tasks.stage == TaskStage::Unplanned {
         return Some(NextAction::PlanStep);
     }
     if run.is_outside(name) {

@@ -1,6 +1,6 @@
 //! How far the user has allowed a run to go, and where its changes wait.
 
-use super::progress::{NodeProgress, Phase, RunProgress};
+use super::progress::{NodeProgress, Phase, RunProgress, TaskStage};
 use crate::{
     cluster::MemberName,
     event::Step,
@@ -53,7 +53,7 @@ impl RunProgress {
         self.round().is_some()
             && !self.stopping
             && !self.allows(node, progress.step)
-            && (progress.is_manual() || progress.tasks.probed)
+            && (progress.is_manual() || progress.tasks.stage == TaskStage::Probed)
             && open_tasks(progress).next().is_some()
     }
 

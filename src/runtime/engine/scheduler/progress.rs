@@ -132,18 +132,23 @@ pub struct NodeProgress {
 
 /// A node's progress within its current step.
 #[derive(Clone, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct StepTasks {
     /// The start of the step was reported.
     pub announced: bool,
-    /// The tasks were built from the latest facts.
-    pub planned: bool,
-    /// The tasks' probes have run.
-    pub probed: bool,
+    pub stage: TaskStage,
     /// The remaining tasks, in execution order.
     pub todo: VecDeque<Task>,
     /// A task has changed something.
     pub changed: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum TaskStage {
+    /// The tasks have yet to be built from the latest facts.
+    #[default]
+    Unplanned,
+    Planned,
+    Probed,
 }
 
 /// Files and packages that a failed node can copy from its peers.
@@ -370,12 +375,11 @@ impl RunProgress {
                 surveyed.inputs.existing.clone_from(&self.existing);
                 surveyed.inputs.firewalls = Arc::clone(&self.firewalls);
                 progress.surveyed = Some(*surveyed);
-                progress.tasks.planned = false;
-                progress.tasks.probed = false;
+                progress.tasks.stage = TaskStage::Unplanned;
                 Vec::new()
             }
             JobResult::Probed(completed) => {
-                progress.tasks.probed = true;
+                progress.tasks.stage = TaskStage::Probed;
                 progress.tasks.todo.retain(|task| !completed.contains(&task.id));
                 self.refuse_unreviewed_tasks(node)
             }
@@ -499,7 +503,7 @@ impl RunProgress {
         let plans = tasks.iter().map(Task::plan).collect();
         progress.tasks.todo = tasks.into();
         progress.tasks.announced = true;
-        progress.tasks.planned = true;
+        progress.tasks.stage = TaskStage::Planned;
 
         let node = node.clone();
         let planned =
@@ -531,7 +535,7 @@ impl RunProgress {
         for progress in self.nodes.values_mut() {
             if progress.ended.remove(&Step::Verify).is_some() || progress.step == Step::Verify {
                 progress.verified = false;
-                progress.tasks.planned = false;
+                progress.tasks.stage = TaskStage::Unplanned;
             }
         }
         self.write_check = WriteCheck::Pending;
@@ -619,7 +623,7 @@ impl NodeProgress {
     pub fn is_starting_etcd(&self) -> bool {
         self.step == Step::Start
             && self.busy
-            && self.tasks.probed
+            && self.tasks.stage == TaskStage::Probed
             && self.tasks.todo.front().is_some_and(|task| {
                 matches!(task.id.name.as_str(), task_name::ENABLED | task_name::READY)
             })

@@ -20,7 +20,7 @@ use crate::{
         job::Job,
         scheduler::{
             NextAction,
-            progress::{NodeProgress, Phase, RunProgress},
+            progress::{NodeProgress, Phase, RunProgress, TaskStage},
         },
     },
 };
@@ -79,7 +79,8 @@ fn find_open_steps(config: &RunConfig, name: &MemberName, progress: &NodeProgres
 
 fn awaits_quorum(progress: &NodeProgress) -> bool {
     let next = progress.tasks.todo.front();
-    progress.tasks.probed && next.is_some_and(|task| task.id.name == task_name::READY)
+    progress.tasks.stage == TaskStage::Probed
+        && next.is_some_and(|task| task.id.name == task_name::READY)
 }
 
 fn step_before(step: Step) -> Step {
