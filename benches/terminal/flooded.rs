@@ -17,7 +17,7 @@ use quorate::{
     event::Intent,
     logic::{machine_kind::MachineKind, spec::Spec},
     runtime::{
-        engine::{self, ConnectFailure, Connection, Connector, RunConfig, vault::Vault},
+        engine::{self, ConnectFailure, Connection, Connector, Policy, RunConfig, vault::Vault},
         ssh::{
             ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream,
             connect::{AuthMethod, RootAccess},
@@ -56,10 +56,8 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
         argument: spec.cluster.name.to_string(),
         cluster: spec.cluster,
         intent: Intent::Up,
-        machines: MachineKind::Practice,
-        student: None,
-        begun_by_hand: Vec::new(),
-        course: None,
+        policy: Policy::new(MachineKind::Practice),
+        lab: None,
         approved: true,
         request: Arc::default(),
         lock: None,

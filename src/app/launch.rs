@@ -26,7 +26,10 @@ use crate::{
     pki::{files, inspect::SOON},
     runtime::{
         backup,
-        engine::{RunConfig, Vault, VaultError, config::ReviewedPlan, vault::key_gaps::KeyGaps},
+        engine::{
+            Lab, Policy, RunConfig, Vault, VaultError, config::ReviewedPlan,
+            vault::key_gaps::KeyGaps,
+        },
         history::lock::LockError,
     },
 };
@@ -167,10 +170,8 @@ fn config_with_vault(
         argument: loaded.argument(),
         vault,
         intent,
-        machines: MachineKind::Live,
-        student: student(loaded).map(|student| student.to_string()),
-        course: None,
-        begun_by_hand: Vec::new(),
+        policy: Policy::new(MachineKind::Live),
+        lab: None,
         approved: false,
         keep_open: false,
         request: Arc::default(),
@@ -194,8 +195,16 @@ fn config_with_vault(
 
 /// Decides whether the run is for teaching, and which course it follows.
 pub(crate) fn set_course(loaded: &LoadedCluster, config: &mut RunConfig) -> Result<()> {
-    config.machines = disposable::machine_kind(loaded);
-    config.course = if config.machines.is_lab() { Some(course::of(loaded)?) } else { None };
+    let machines = disposable::machine_kind(loaded);
+    config.policy = Policy::new(machines);
+    // The runs of a session keep their student, even if the token is edited between them.
+    let student = match config.lab.take() {
+        Some(lab) => lab.student,
+        None => student(loaded).map(|student| student.to_string()),
+    };
+    if machines.is_lab() {
+        config.lab = Some(Lab { course: course::of(loaded)?, student, begun_by_hand: Vec::new() });
+    }
     Ok(())
 }
 

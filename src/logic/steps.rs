@@ -32,7 +32,7 @@ pub use self::{
     assignment::Assignment,
     context::NodeContext,
     existing::{ExistingCluster, Role},
-    inputs::{NodeInputs, SurveyedNode},
+    inputs::{ExistingFiles, NodeInputs, SurveyedNode},
     node_files::{ClientFiles, NodeFiles, RootUserFiles},
     preflight::cross_node::check_across_nodes,
     request::{Consents, Operation, OperationKind, Request},

@@ -21,6 +21,7 @@ pub mod kept_nodes;
 pub mod message;
 pub mod node;
 pub mod observe;
+mod policy;
 #[warn(clippy::disallowed_methods)] // pure
 pub mod scheduler;
 pub mod status;
@@ -42,9 +43,10 @@ use std::{
 pub(crate) use self::coordinator::debug_log::log_assessment;
 pub use self::{
     command::{DrillStep, RunCommand},
-    config::RunConfig,
+    config::{Lab, RunConfig},
     connector::{ConnectFailure, Connection, Connector},
     node::{Node, NodeError},
+    policy::Policy,
     vault::{Vault, VaultError},
 };
 use self::{coordinator::Coordinator, message::Message};

@@ -229,12 +229,14 @@ fn run_once(
     set_start_time(&mut config, now);
     let claim = Claim::new(loaded, &config, shared_log.take())?.with_preface(preface);
 
-    let continues_lab = config.machines.is_lab() && config.intent != Intent::Reset;
+    let continues_lab = config.lab.is_some() && config.intent != Intent::Reset;
     let earlier_runs =
         if continues_lab { earlier_lab_runs(&config, claim.log_path()) } else { Vec::new() };
-    let course = config.course.unwrap_or_default();
+    let course = config.lab.as_ref().map(|lab| lab.course).unwrap_or_default();
     let live = live::State::after(course, &earlier_runs);
-    config.begun_by_hand = live.earlier.unfinished_nodes().into_iter().cloned().collect();
+    if let Some(lab) = &mut config.lab {
+        lab.begun_by_hand = live.earlier.unfinished_nodes().into_iter().cloned().collect();
+    }
 
     let (prompter, questions) = terminal::prompter();
     login.relay.set(Some(Arc::new(prompter)));
@@ -242,7 +244,7 @@ fn run_once(
     let connector =
         Arc::new(connector.with_replaced(new_machine(loaded, &config.request.operation)));
 
-    let mode = RunMode::from(config.machines);
+    let mode = RunMode::from(config.policy.machines);
     let RunConfig { intent, approved: is_approved, .. } = config;
     let request = Arc::clone(&config.request);
     let vault = Arc::clone(&config.vault);

@@ -28,8 +28,7 @@ pub struct NodeInputs {
     pub request: Arc<Request>,
     /// The user agreed to move conflicting data and files aside.
     pub may_move_aside: bool,
-    /// A student has begun the setup by hand, so the files and data that Preflight finds are theirs.
-    pub is_begun_by_hand: bool,
+    pub existing_files: ExistingFiles,
     /// Packages and files that the user agreed to copy from other nodes.
     pub peer_copies: Vec<PeerCopy>,
     /// Set if the node cannot download its release.
@@ -40,6 +39,15 @@ pub struct NodeInputs {
     pub existing: Option<Arc<ExistingCluster>>,
     /// The node's part in the current change to an existing cluster.
     pub assignment: Option<Assignment>,
+}
+
+/// What Preflight does with files in a setup's way, and with data in other directories.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ExistingFiles {
+    #[default]
+    Report,
+    /// They belong to this setup, which was begun earlier.
+    Accept,
 }
 
 impl NodeInputs {

@@ -10,7 +10,7 @@ mod restrictions;
 use std::{collections::BTreeSet, path::Path};
 
 use super::{
-    NodeContext, NodeInputs, Role,
+    ExistingFiles, NodeContext, NodeInputs, Role,
     configure::{client_address, env_file, etcdctl_profile},
     firewall,
     install::{apt_cache, tarball},
@@ -373,7 +373,7 @@ fn data_elsewhere(node: &NodeContext<'_>) -> Option<Diagnosis> {
     };
     let stray = facts.obstacles.stray_data.iter().filter(is_uncovered);
     let dirs: Vec<_> = own.iter().filter(|_| facts.running().is_none()).chain(stray).collect();
-    (!dirs.is_empty() && !node.inputs.is_begun_by_hand)
+    (!dirs.is_empty() && node.inputs.existing_files == ExistingFiles::Report)
         .then(|| node_finding(node, Key::DATA_ELSEWHERE, values!(dir = words::list(&dirs))))
 }
 
@@ -395,7 +395,7 @@ fn foreign_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
     // Never suggest moving aside the files of an etcd that is in use.
     if others.is_empty()
         || node.inputs.may_move_aside
-        || node.inputs.is_begun_by_hand
+        || node.inputs.existing_files == ExistingFiles::Accept
         || (node.is_member() && node.facts.is_foreign())
         || existing.is_some_and(|existing| existing.other_data_dir(node.facts).is_some())
         || node.inputs.foreign_etcd(node.cluster, node.facts).is_some()

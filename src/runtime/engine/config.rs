@@ -2,13 +2,12 @@
 
 use std::{error::Error, io, path::PathBuf, sync::Arc};
 
-use super::{node::Node, vault::Vault};
+use super::{node::Node, policy::Policy, vault::Vault};
 use crate::{
     cluster::{Cluster, ClusterId, ClusterName, Identity, MemberId, MemberName},
     event::{FORMAT, Intent, MemberPlan, RunStarted, Step},
     logic::{
         findings::Diagnosis,
-        machine_kind::MachineKind,
         reconcile::KnownCluster,
         script::LocalFile,
         steps::{Operation, Request},
@@ -24,14 +23,9 @@ pub struct RunConfig {
     pub argument: String,
     pub vault: Arc<Vault>,
     pub intent: Intent,
-    pub machines: MachineKind,
-    /// The name that the practice machines were built for.
-    pub student: Option<String>,
-    /// The course that the log names; `None` outside a lab.
-    pub course: Option<&'static Course>,
-    /// The nodes on which the student has left a step by hand unfinished. Their wrong files are
-    /// the student's own.
-    pub begun_by_hand: Vec<MemberName>,
+    pub policy: Policy,
+    /// `None` on an operator's machines.
+    pub lab: Option<Lab>,
     /// The user has approved changes in advance.
     pub approved: bool,
     /// After its verdict, the run keeps accepting commands until the user leaves.
@@ -54,6 +48,16 @@ pub struct RunConfig {
     pub started_at: String,
     /// The start time, in Unix seconds.
     pub started_unix: i64,
+}
+
+/// The inputs of a run that a student follows.
+#[derive(Clone)]
+pub struct Lab {
+    pub course: &'static Course,
+    /// The name that the practice machines were built for.
+    pub student: Option<String>,
+    /// The nodes on which the student has left a step by hand unfinished.
+    pub begun_by_hand: Vec<MemberName>,
 }
 
 /// `cluster.lock`, which the front end stores.
@@ -110,7 +114,7 @@ impl RunConfig {
 
     /// Whether a student is at the screen, and can choose to do the setup by hand.
     pub fn awaits_student(&self) -> bool {
-        self.machines.is_lab() && self.applies_file() && self.keep_open && !self.approved
+        self.lab.is_some() && self.applies_file() && self.keep_open && !self.approved
     }
 
     /// Reads the current contents of `cluster.lock`.
@@ -144,7 +148,7 @@ impl RunConfig {
             quorate: env!("CARGO_PKG_VERSION").to_owned(),
             at: self.started_at.clone(),
             intent: self.intent,
-            practice: self.machines.may_break(),
+            practice: self.policy.machines.may_break(),
             cluster: self.cluster.name.clone(),
             cluster_id: identity.cluster,
             token: Some(self.cluster.token.clone()),

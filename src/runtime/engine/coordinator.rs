@@ -192,7 +192,7 @@ impl Coordinator {
     /// The run's first event, with the operation that the user has requested.
     fn start_entry(&self) -> Entry {
         let config = &self.config;
-        let spec = config.vault.spec();
+        let (spec, lab) = (config.vault.spec(), config.lab.as_ref());
         let started = config.start_event(&format!("{}TEXT{}", frame::PROLOGUE, frame::EPILOGUE));
         let is_cluster_name = config.argument == config.cluster.name.as_str();
 
@@ -200,8 +200,8 @@ impl Coordinator {
             kind: config.request.operation.kind(),
             installs_release: spec.etcd.version.is_some(),
             is_for_kubeadm: spec.used_for.is_some_and(Application::uses_kubeadm),
-            student: config.student.clone(),
-            course: config.course.map(|course| Box::new(course.syllabus_on(config.machines))),
+            student: lab.and_then(|lab| lab.student.clone()),
+            course: lab.map(|lab| Box::new(lab.course.syllabus_on(config.policy.machines))),
             argument: if is_cluster_name { None } else { Some(config.argument.clone()) },
         };
         Entry::new(RunEvent::RunStarted(started), operation)

@@ -1,6 +1,7 @@
 //! Runs the checks of the whole cluster on what the run knows: before the first change, and at the end.
 
 mod certificates;
+mod lab;
 mod missing_keys;
 mod repair_first;
 mod root_user;
@@ -9,7 +10,7 @@ mod shared_ca;
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
 use crate::{
-    cluster::{Digest, Identity, MemberName},
+    cluster::{Digest, MemberName},
     event::{Ended, Intent, Observation, RunEvent, StepOutcome, observation::KnownMember},
     logic::{
         connect::{client_network, members_ca::MembersCa},
@@ -49,9 +50,7 @@ pub struct Overview {
 impl Overview {
     pub fn new(config: &RunConfig, mut surveys: BTreeMap<MemberName, SurveyedNode>) -> Self {
         preflight::cross_node::forget_unreached_peers(&config.cluster, &mut surveys);
-        for (name, node) in &mut surveys {
-            node.inputs.is_begun_by_hand = config.begun_by_hand.contains(name);
-        }
+        lab::accept_own_files(config, &mut surveys);
         let known = config.known_cluster();
         let digest = FileVersion::digest(
             &config.cluster,
@@ -72,19 +71,6 @@ impl Overview {
         Self { plan: assessment.plan(), surveys, assessment, known }
     }
 
-    /// Makes the plan a setup again, if a student has left one halfway. Returns whether it did.
-    pub(super) fn continue_lab_setup(&mut self, config: &RunConfig) -> bool {
-        let first = Identity::predict(&config.cluster);
-        let is_begun = !config.begun_by_hand.is_empty();
-        let continues = config.awaits_student()
-            && self.known.is_none()
-            && self.assessment.is_in_first_start(&first, &self.plan, is_begun);
-        if continues {
-            self.plan = self.assessment.continue_setup(&mut self.surveys);
-        }
-        continues
-    }
-
     pub(super) fn inputs<'a>(&'a self, config: &'a RunConfig) -> Inputs<'a> {
         inputs(config, self.known.as_ref(), &self.assessment.file.digest)
     }
@@ -98,7 +84,7 @@ impl Overview {
     pub(super) fn should_serve(&self) -> bool {
         !self.has_no_cluster()
             && !self.assessment.is_in_tls_move()
-            && !self.surveys.values().any(|node| node.facts.is_in_exam)
+            && !lab::is_in_exam(&self.surveys)
     }
 
     /// The members, if they have moved to TLS or their standard ports since `cluster.lock` was written.
@@ -180,8 +166,7 @@ fn preflight_findings(
     bundles: &[certificates::MemberBundle<'_>],
 ) -> Vec<Detected> {
     let Overview { surveys, assessment, plan, .. } = overview;
-    // Whatever else the nodes show is the student's work.
-    if surveys.values().any(|node| node.facts.is_in_exam) {
+    if lab::is_in_exam(surveys) {
         return Source::Precondition.of([findings::found(Key::EXAM_IN_PROGRESS, None, values!())]);
     }
     if config.intent == Intent::Members {
@@ -450,8 +435,8 @@ pub fn after_run(
     };
 
     // During a fault, this advice to restart every member would compete with the remedy.
-    // A lab leaves this setting out on purpose.
-    if config.intent == Intent::Check && ended == Ended::Well && !config.machines.is_lab() {
+    if config.intent == Intent::Check && ended == Ended::Well && !lab::leaves_peer_port_open(config)
+    {
         let has_name = || certificates::disallowed::all_have_peer_name(config);
         found.extend(verify::peer_port::open(config.vault.etcd(), surveyed_facts(run), has_name));
     }
@@ -474,7 +459,7 @@ fn verification_findings(config: &RunConfig, run: &RunProgress, state: &RunView)
     if verified && config.intent != Intent::Members {
         found.extend(steps::firewall::findings::left_over(&config.cluster, &run.surveys()));
     }
-    if config.intent == Intent::Check && !config.vault.spec().is_lab {
+    if config.intent == Intent::Check && !lab::never_compacts(config) {
         let facts = surveyed_facts(run);
         found.extend(verify::history::never_compacted(run.measurements.values(), facts));
     }

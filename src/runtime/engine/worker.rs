@@ -252,7 +252,7 @@ impl Worker {
 
     fn use_connection(&mut self, connection: Connection, login_started_at: Instant) {
         let Connection { host, user, root, .. } = connection;
-        self.host = Some(if self.config.machines.may_break() {
+        self.host = Some(if self.config.policy.extends_timeouts {
             patience::adapt(host, login_started_at.elapsed())
         } else {
             host

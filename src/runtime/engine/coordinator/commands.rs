@@ -70,7 +70,7 @@ impl Coordinator {
     }
 
     fn run_change(&mut self, serial: usize, by_hand: bool) {
-        let limit = if by_hand && self.config.machines.may_break() {
+        let limit = if by_hand && self.config.policy.allows_manual_changes {
             ChangeLimit::ByHand(serial)
         } else {
             ChangeLimit::One(serial)

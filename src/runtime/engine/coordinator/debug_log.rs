@@ -256,7 +256,7 @@ pub(super) fn log_request(config: &RunConfig) {
         cluster = %config.cluster.name,
         members = config.cluster.members.len(),
         approved = config.approved,
-        machines = ?config.machines,
+        machines = ?config.policy.machines,
         "run: started"
     );
     if *consents != Consents::default() {

@@ -15,6 +15,7 @@ use crate::{
     },
     runtime::engine::{
         command::DrillStep,
+        config::RunConfig,
         drill::Clients,
         job::{Job, JobResult},
     },
@@ -102,9 +103,9 @@ impl Coordinator {
 
     /// The error tells the user why the member must keep running.
     fn check_may_stop(&self, node: &MemberName, typed: Option<&str>) -> Result<(), String> {
-        // Outside a lab, a check promises to change nothing.
-        let is_lab_check = self.config.machines.is_lab() && self.config.intent == Intent::Check;
-        let allows_drill = self.config.intent == Intent::Up || is_lab_check;
+        let RunConfig { intent, policy, .. } = self.config;
+        let allows_drill =
+            intent == Intent::Up || (intent == Intent::Check && policy.allows_drill_after_check);
         let is_healthy = matches!(self.verdict, Some(Ended::Well | Ended::WithFindings));
         if !allows_drill || !is_healthy {
             return Err("A drill needs a healthy cluster.".to_owned());
@@ -117,7 +118,7 @@ impl Coordinator {
 
         let total = self.config.cluster.members.len();
         let down = self.drill.as_ref().map_or(0, Drill::down_count);
-        match may_stop(total, down, self.config.machines) {
+        match may_stop(total, down, policy.machines) {
             StopPermission::Safe => Ok(()),
             StopPermission::NeedsConfirmation if typed == Some(node.as_str()) => Ok(()),
             StopPermission::NeedsConfirmation => {

@@ -267,7 +267,7 @@ impl Coordinator {
 
     /// Waits for the user. The nodes are surveyed again afterwards, so the change is still checked.
     fn pause_before(&mut self, change: &Change, serial: usize) {
-        let can_be_manual = self.config.machines.may_break() && manual::supports(change);
+        let can_be_manual = self.config.policy.allows_manual_changes && manual::supports(change);
         self.run.paused_change =
             Some(PausedChange { serial, kind: change.kind, can_be_manual, part: None });
         self.run.is_before_change = true;

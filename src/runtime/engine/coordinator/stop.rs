@@ -47,7 +47,9 @@ impl Coordinator {
         match (&self.run.phase, &self.reconciler) {
             _ if !self.config.is_mutating() || !self.state.went => true,
             // A student continues later, and would lose the exercise if quorate finished it.
-            _ if self.config.machines.may_break() && (self.pause.is_some() || is_in_shell()) => {
+            _ if self.config.policy.allows_manual_changes
+                && (self.pause.is_some() || is_in_shell()) =>
+            {
                 true
             }
             // Until they have a quorum, new members would start again on an empty disk.

@@ -10,8 +10,7 @@ use crate::{
 };
 
 pub(super) fn finding(config: &RunConfig, plan: &Plan) -> Option<Diagnosis> {
-    // A class shares its teacher's CA.
-    if !plan.has(ChangeKind::SetUp) || config.machines.is_lab() {
+    if !plan.has(ChangeKind::SetUp) || super::lab::shares_ca(config) {
         return None;
     }
 

@@ -18,6 +18,7 @@ use crate::{
     runtime::engine::{
         config::RunConfig,
         job::Job,
+        policy::Assists,
         scheduler::{
             NextAction,
             progress::{NodeProgress, Phase, RunProgress, TaskStage},
@@ -149,9 +150,11 @@ impl RunProgress {
     }
 
     pub fn manual_mode(&self, config: &RunConfig) -> ManualMode {
-        let machines = config.machines;
-        let assists = machines.may_break() || (machines.is_lab() && self.applies_tasks(config));
-        if assists { ManualMode::Assist } else { ManualMode::Watch }
+        match config.policy.assists {
+            Assists::Always => ManualMode::Assist,
+            Assists::WhileApplyingTasks if self.applies_tasks(config) => ManualMode::Assist,
+            Assists::WhileApplyingTasks | Assists::Never => ManualMode::Watch,
+        }
     }
 
     /// Marks the checks of one poll as due. Returns `false` if nothing is being polled.

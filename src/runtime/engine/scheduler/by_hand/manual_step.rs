@@ -143,7 +143,7 @@ impl RunProgress {
             _ => Assistance::None,
         };
         // A change to an existing cluster is done in a root shell, like the exercise that needs it.
-        let is_lab_setup = config.machines.is_lab() && self.round().is_none();
+        let is_lab_setup = config.lab.is_some() && self.round().is_none();
         let user = match view.node(node).map(|node| &node.link) {
             Some(Link::Up { user, .. }) if is_lab_setup => ShellUser(user),
             _ => ShellUser::ROOT,
