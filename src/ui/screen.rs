@@ -15,23 +15,20 @@ pub mod update;
 mod view;
 pub mod wizard;
 
-pub(crate) use self::frame::page::{BottomPane, Page};
 pub use self::{
     frame::{
-        breadcrumbs::StepStatus,
-        context::{Appearance, Capabilities, Context, OpenedFrom, Overlay, RunMode},
-        destination::Destination,
-        dialog::{Choice, Dialog, DialogKind, PendingPrompt},
-        effect::{Effect, Exit, Msg, ReplaySource},
+        Capabilities, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, JobError,
+        OpenedFrom, Overlay, PageId, PendingPrompt, ReplaySource, RunMode, StepStatus,
     },
+    kit::{key_hint::KeyHint, theme::Appearance},
     model::{
         Model, PlanOrigin,
-        job::{Artifact, CertificateFiles, Job, JobError, JobProgress, JobResult, LoginRequest},
-        key_hints::{KeyHint, key_hints},
-        pages::{PageId, Pages},
+        job::{Artifact, CertificateFiles, Job, JobProgress, JobResult, LoginRequest},
+        key_hints::key_hints,
+        pages::Pages,
         status_line::status_line,
     },
-    update::{follow_replay, update},
+    update::{follow_replay, msg::Msg, update},
     view::{exit_summary, view},
     wizard::menu_item::MenuItem,
 };

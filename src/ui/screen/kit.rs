@@ -2,6 +2,7 @@
 
 pub(crate) mod ascii;
 pub mod field;
+pub mod key_hint;
 pub mod keymap;
 pub(crate) mod layout;
 pub mod outline;

@@ -17,7 +17,7 @@ use crate::{
     ui::screen::{
         Context, Overlay, PageId, Pages, StepStatus,
         cluster::live,
-        frame::page::Page,
+        frame::Page,
         key_hints,
         kit::{field::Field, keymap::Command, outline::Outline},
     },

@@ -11,8 +11,10 @@ use crate::{
     logic::{record::Record, run_view::RunView},
     runtime::history::{chapters::Chapter, timeline::Timeline},
     ui::screen::{
-        Effect, Exit, Model, RunMode, follow_replay, kit::keymap::Command,
-        model::key_hints::KeyHint, update::nested_replay as nested,
+        frame::{Effect, Exit, RunMode},
+        kit::{key_hint::KeyHint, keymap::Command},
+        model::Model,
+        update::{follow_replay, nested_replay as nested},
     },
 };
 

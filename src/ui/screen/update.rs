@@ -3,6 +3,7 @@
 mod follow;
 mod keys;
 mod mouse;
+pub(crate) mod msg;
 pub mod nested_replay;
 mod open;
 mod pager;

@@ -27,6 +27,7 @@ use crate::ui::screen::{
         layout::{self, Extras, Parts},
         panel,
         row_writer::RowWriter,
+        text::cells,
         theme::Theme,
     },
     lab::pages::by_hand,
@@ -56,7 +57,7 @@ pub fn view(model: &Model, frame: &mut Frame<'_>) {
 
 fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) {
     let status = hints::status_rows(model, area.width);
-    let status_rows = header::cells(status.len().saturating_sub(1));
+    let status_rows = cells(status.len().saturating_sub(1));
     let (_, below_header) = layout::split_top(area, 1);
     let (behind_dialogs, _) = layout::split_bottom(below_header, 2 + status_rows);
 

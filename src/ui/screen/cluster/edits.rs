@@ -4,7 +4,10 @@ use crate::{
     cluster::{Address, Login, MemberName},
     event::observation::KnownMember,
     logic::spec::Application,
-    ui::screen::{Context, JobError, run::widgets::member_table},
+    ui::screen::{
+        frame::{Context, JobError},
+        run::widgets::member_table,
+    },
 };
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -15,7 +15,7 @@ use crate::{
         steps::OperationKind,
     },
     pki::inspect::SOON,
-    ui::screen::{Context, run::problems::has_running_member},
+    ui::screen::{frame::Context, run::problems::has_running_member},
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -25,13 +25,17 @@ use crate::{
         status::{DownCause, Obstacle},
         training::{course::Course, exercise::Exercise},
     },
-    runtime::history::{
-        exercises::{self, ExerciseRecord},
-        runs::Run,
+    runtime::{
+        engine::RunCommand,
+        history::{
+            exercises::{self, ExerciseRecord},
+            runs::Run,
+        },
     },
     ui::screen::{
-        Context, Effect, Exit, Job, PageId, RunCommand,
+        frame::{Context, Effect, Exit, PageId},
         lab::{exercise, repair_shell},
+        model::job::Job,
     },
 };
 pub use crate::{

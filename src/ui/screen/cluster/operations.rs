@@ -4,12 +4,10 @@ use super::{edits::EditKind, fixes, live};
 use crate::{
     logic::{
         findings::Key,
-        script::quote,
         status::{MemberStatus, NoAnswerKind},
-        steps::{Operation, OperationKind, request::Defragment},
+        steps::{Operation, request::Defragment},
     },
-    runtime::practice,
-    ui::screen::{Context, Destination, Effect, RunMode},
+    ui::screen::frame::{Context, Destination, Effect},
 };
 
 pub(crate) const COMPACT: Operation = Operation::Defragment(Defragment::Compact);
@@ -80,51 +78,4 @@ pub fn label(operation: &Operation) -> (String, &'static str) {
         Operation::Reset { .. } => ("Reset the cluster", "confirm by typing the cluster's name"),
     };
     (title.to_owned(), description)
-}
-
-/// `quorate practice` and `subcommand`, with `--dir` if the machines need it.
-pub(crate) fn practice_command(cx: &Context, subcommand: Option<&str>) -> String {
-    practice::command_line(subcommand, cx.practice_dir.as_deref())
-}
-
-/// The [`practice_command`], if the run is on practice machines.
-pub(crate) fn lab_command(cx: &Context, subcommand: Option<&str>) -> Option<String> {
-    (cx.mode == RunMode::Practice).then(|| practice_command(cx, subcommand))
-}
-
-/// The command line that repeats this run's operation. A lab has one command for all else.
-pub fn command(cx: &Context) -> String {
-    let operation = &cx.request.operation;
-    let kind = cx.run.operation_kind();
-    if kind == OperationKind::Apply
-        && let Some(command) = lab_command(cx, None)
-    {
-        return command;
-    }
-
-    let mut words = vec!["quorate".to_owned(), kind.subcommand().to_owned()];
-    words.extend(operand(kind, operation));
-    words.push(cx.cluster_arg());
-    if *operation == COMPACT {
-        words.push("--compact".to_owned());
-    }
-    if matches!(kind, OperationKind::Restore | OperationKind::Recover) {
-        words.extend(cx.request.consents.gone.iter().map(|name| format!("--gone {name}")));
-    }
-    words.join(" ")
-}
-
-/// The file or node that the subcommand takes. A replay does not have the run's request, so it
-/// shows a placeholder.
-fn operand(kind: OperationKind, operation: &Operation) -> Option<String> {
-    match kind {
-        OperationKind::Restore => {
-            let file = operation.snapshot().map(|snapshot| snapshot.file.path.to_string_lossy());
-            Some(file.map_or("FILE".into(), |file| quote(&file).into_owned()))
-        }
-        OperationKind::Replace => {
-            Some(operation.replaced().map_or("NODE".into(), ToString::to_string))
-        }
-        _ => None,
-    }
 }

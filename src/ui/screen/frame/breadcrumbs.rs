@@ -2,10 +2,10 @@
 
 use std::cmp::Ordering;
 
+use super::Context;
 use crate::{
     event::{Ended, Intent, Step, StepOutcome, state::NodeState},
     logic::run_view::changes::ChangeRow,
-    ui::screen::Context,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,11 +4,12 @@ use std::ops::Range;
 
 use ratatui::{buffer::Buffer, layout::Rect, text::Span};
 
-use super::mouse::Target;
-use crate::ui::screen::{
-    Context,
-    kit::{outline::Outline, row_writer::RowWriter, text, theme::Theme},
-    view::header::cells,
+use super::{Context, mouse::Target};
+use crate::ui::screen::kit::{
+    outline::Outline,
+    row_writer::RowWriter,
+    text::{self, cells},
+    theme::Theme,
 };
 
 /// The status line of a menu that has lost its selected entry.

@@ -10,10 +10,10 @@ use std::{
 
 use jiff::tz::Offset;
 
-use super::mouse::Mouse;
+use super::{Capabilities, Dialog, Effect, Exit, OpenedFrom, Overlay, PageId, mouse::Mouse};
 use crate::{
     base::units::{TimeStyle, local_time},
-    cluster::EtcdVersion,
+    cluster::{EtcdVersion, backup::BackupPolicy},
     event::{Ended, Intent, Step, state::NodeState},
     logic::{
         machine_kind::MachineKind,
@@ -27,14 +27,13 @@ use crate::{
         student::Student,
         training::course::Course,
     },
-    runtime::ssh::host_keys::EntryLocation,
+    runtime::{engine::RunCommand, ssh::host_keys::EntryLocation},
     ui::screen::{
-        Dialog, Effect, Exit, MenuItem, PageId, RunCommand,
         cluster::live::{self, applications, backups, findings::StatusFindings, firewalls, folder},
-        kit::{scroll::Scroll, word::Word},
+        kit::{scroll::Scroll, theme::Appearance, word::Word},
         lab::{other_ca, predictions},
         replay,
-        wizard::answers::Answers,
+        wizard::{answers::Answers, menu_item::MenuItem},
     },
 };
 
@@ -58,113 +57,6 @@ impl From<MachineKind> for RunMode {
             MachineKind::Practice => Self::Practice,
         }
     }
-}
-
-/// What the terminal can display.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Appearance {
-    /// Use the terminal's 16 colors, not only bold and reverse.
-    pub color: bool,
-    /// Use ASCII characters only.
-    pub ascii: bool,
-}
-
-impl Default for Appearance {
-    fn default() -> Self {
-        Self { color: true, ascii: false }
-    }
-}
-
-/// The actions that the front end supports. The screen hides all others.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
-pub struct Capabilities {
-    /// Start the same run again.
-    pub rerun: bool,
-    /// Stop members on purpose.
-    pub drill: bool,
-    /// Open a shell on a node.
-    pub shell: bool,
-    /// Save the plan or a support bundle.
-    pub save: bool,
-    /// Show a recorded run.
-    pub watch: bool,
-    /// Replay this run, and write its report.
-    pub archive: bool,
-    /// Poll the members' status.
-    pub refresh: bool,
-    /// Follow changes in the cluster's folder.
-    pub folder: bool,
-    /// Issue new certificates, which needs the CA's key on this computer.
-    pub renew: bool,
-    /// List, save and restore backups.
-    pub backups: bool,
-    /// Edit the cluster file and the certificates.
-    pub edit: bool,
-    /// Find certificates on the nodes, and fetch them.
-    pub fetch: bool,
-    /// Import a running cluster.
-    pub import: bool,
-    /// Set up exercises on practice machines.
-    pub exercises: bool,
-    /// The page that started the run, which the user can return to; `None` if there is none.
-    pub back: Option<OpenedFrom>,
-}
-
-impl Capabilities {
-    /// The capabilities of a run's screen, whether the run is live, replayed or exported.
-    pub fn for_intent(intent: Intent) -> Self {
-        let drill = matches!(intent, Intent::Up | Intent::Check);
-        Self {
-            rerun: true,
-            drill,
-            shell: true,
-            save: true,
-            archive: true,
-            backups: true,
-            ..Self::default()
-        }
-    }
-}
-
-/// The page that started a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum OpenedFrom {
-    /// The Welcome menu.
-    Welcome,
-    /// The pages that set up a new cluster.
-    Pages,
-    /// The Cluster page, to change or repair the cluster.
-    Cluster { in_wizard: bool },
-}
-
-impl OpenedFrom {
-    /// Whether there is a Welcome page behind the Cluster page.
-    pub(crate) fn has_wizard(self) -> bool {
-        self != Self::Cluster { in_wizard: false }
-    }
-}
-
-/// A view that covers the page.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Overlay {
-    /// The current page's key bindings, and a glossary.
-    Help,
-    /// The sidebar, if the window has no room for it.
-    Why,
-    /// The selected node's log.
-    Log,
-    Table,
-    /// The charts, and every detail of the cluster.
-    Vitals,
-    /// The exact commands for the selected node.
-    Script,
-    /// The probes of a manual step, and their output.
-    Checks,
-    /// The changes to the selected node's files.
-    Diffs,
-    /// The result of connecting an application.
-    Connection,
 }
 
 /// State that all pages share.
@@ -451,6 +343,11 @@ impl Context {
     pub(crate) fn machine_count(&self) -> usize {
         const BY_DEFAULT: usize = 5;
         self.practice_machines.unwrap_or(BY_DEFAULT)
+    }
+
+    /// The schedule in this run's cluster file.
+    pub(crate) fn backup_policy(&self) -> Option<&BackupPolicy> {
+        self.spec.as_ref()?.etcd.backup.as_ref()
     }
 
     /// A path with `~` for the user's home directory.

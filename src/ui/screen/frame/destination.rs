@@ -1,10 +1,9 @@
 //! Navigation between pages.
 
+use super::PageId;
 use crate::{
-    cluster::MemberName,
-    event::Step,
-    logic::findings::Diagnosis,
-    ui::screen::{PageId, cluster::edits::EditKind},
+    cluster::MemberName, event::Step, logic::findings::Diagnosis,
+    ui::screen::cluster::edits::EditKind,
 };
 
 /// A page to open, with its parameters.

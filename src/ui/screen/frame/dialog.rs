@@ -1,33 +1,38 @@
 //! Modal dialogs of at most 60×14 cells, with a safe answer preselected.
 
-mod choice;
+pub(crate) mod choice;
 mod text_input;
 
 use std::path::PathBuf;
 
 pub use self::choice::Choice;
 pub(crate) use self::text_input::{compare_fingerprint, edit};
+use super::{Effect, Exit, JobError};
 use crate::{
     app::confirmation::{self, Confirmation},
-    cluster::MemberName,
+    cluster::{MemberName, Secret},
     event::{Remedy, Step},
     logic::{
         connect::Client, machine_list::MachineList, steps::backup::status::BackupEntry,
         training::exercise::Exercise,
     },
     runtime::{
+        engine::{DrillStep, RunCommand},
         fetch::offer::Offer,
         ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt, Reply},
     },
     ui::screen::{
-        Artifact, CertificateFiles, DrillStep, Effect, Exit, Job, JobError, Model, RunCommand,
         kit::{
             field::Field,
+            key_hint::KeyHint,
             keymap::Command,
             outline::{Control, Outline},
         },
         lab::exercise::exam::ExamChoice,
-        model::key_hints::KeyHint,
+        model::{
+            Model,
+            job::{Artifact, CertificateFiles, Job},
+        },
         run::hand_over::HandOver,
     },
 };
@@ -484,7 +489,7 @@ fn submit_prompt(model: &mut Model, pending: Box<PendingPrompt>, choice: Choice)
 
     let reply = match choice {
         Choice::Accept => Reply::Yes,
-        Choice::Submit => Reply::Secret(pending.input.to_secret()),
+        Choice::Submit => Reply::Secret(Secret::from(pending.input.untrimmed().to_owned())),
         _ => Reply::No,
     };
     answer(model, &pending, reply)

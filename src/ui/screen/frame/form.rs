@@ -8,7 +8,8 @@ pub(crate) mod view;
 
 pub(crate) use self::driver::FormDriver;
 use self::{controls::Controls, focus::Focus};
-use crate::ui::screen::{Context, Effect, kit::field::Field};
+use super::{Context, Effect};
+use crate::ui::screen::kit::field::Field;
 
 pub(crate) trait Form {
     /// Names a field, a list entry or a button of this page.

@@ -5,7 +5,8 @@ use std::{cell::RefCell, time::Duration};
 
 use ratatui::layout::{Position, Rect};
 
-use crate::ui::screen::{Context, Overlay, PageId, kit::keymap::Command};
+use super::{Context, Overlay, PageId};
+use crate::ui::screen::kit::keymap::Command;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Target {

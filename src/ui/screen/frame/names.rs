@@ -1,6 +1,7 @@
 //! Fits members' names into a narrow column, without cutting them where that can be avoided.
 
-use crate::ui::screen::{Context, kit::text};
+use super::Context;
+use crate::ui::screen::kit::text;
 
 /// Shortens `name` to `cells` by dropping as few leading words as possible, of those that most
 /// names share: `icc-etcd-1` becomes `etcd-1`, and then `1`. Only a name that is still too long is

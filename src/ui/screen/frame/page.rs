@@ -3,16 +3,16 @@
 use ratatui::{buffer::Buffer, text::Line};
 
 use super::{
-    breadcrumbs::{self, StepStatus},
+    Context, DialogKind, Effect, Question, StepStatus, breadcrumbs, dialog::choice::Choice,
     form::FormDriver,
 };
 use crate::{
     event::Step,
     ui::screen::{
-        Choice, Context, DialogKind, Effect, KeyHint,
-        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
+        },
         lab::predictions::Topic,
-        view::question::Question,
         wizard::order as wizard,
     },
 };

@@ -7,7 +7,7 @@ use std::{fmt, mem::take};
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use tui_input::{Input, InputRequest};
 
-use crate::cluster::{Secret, url_login};
+use crate::cluster::url_login;
 
 /// Ctrl-W, which deletes a whole path or address. `tui_input` lacks that edit, so it borrows the
 /// name of one that no key has.
@@ -63,8 +63,8 @@ impl Field {
     }
 
     /// The text with its spaces, which can be part of a password.
-    pub fn to_secret(&self) -> Secret {
-        Secret::from(self.input.value().to_owned())
+    pub(crate) fn untrimmed(&self) -> &str {
+        self.input.value()
     }
 
     pub fn is_empty(&self) -> bool {

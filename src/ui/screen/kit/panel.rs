@@ -7,8 +7,11 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{row_writer::RowWriter, text, theme::Theme};
-use crate::ui::screen::view::header::cells;
+use super::{
+    row_writer::RowWriter,
+    text::{self, cells},
+    theme::Theme,
+};
 
 /// The rows that the frame takes.
 pub(crate) const FRAME_ROWS: u16 = 2;

@@ -11,9 +11,8 @@ use ratatui::{
 
 use super::{
     layout::{split_left, split_top},
-    text,
+    text::{self, cells},
 };
-use crate::ui::screen::view::header::cells;
 
 /// Replaces the last row of an area that is too small, unless its owner has a better hint.
 pub const OVERFLOW_NOTICE: &str = "… a larger window shows the rest";

@@ -7,8 +7,12 @@ use std::{
 
 use ratatui::{buffer::Buffer, layout::Rect, text::Line};
 
-use super::{field::Field, row_writer::RowWriter, text, theme::Theme};
-use crate::ui::screen::view::header::cells;
+use super::{
+    field::Field,
+    row_writer::RowWriter,
+    text::{self, cells},
+    theme::Theme,
+};
 
 /// How far a page key scrolls before the overlay has been drawn, in rows.
 const DEFAULT_PAGE_ROWS: usize = 8;

@@ -6,7 +6,6 @@ use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::UnicodeWidthStr;
 
 use crate::base::units::bytes;
-pub(crate) use crate::event::words::capitalize;
 
 pub(crate) fn width(text: &str) -> usize {
     text.width()
@@ -138,6 +137,11 @@ fn break_offset(line: &str, cells: usize, min_offset: usize) -> Option<usize> {
 pub(crate) fn bytes_of(size: u64, limit: Option<u64>) -> String {
     let suffix = limit.map_or_else(String::new, |limit| format!(" of {}", bytes(limit)));
     format!("{}{suffix}", bytes(size))
+}
+
+/// Converts a cell count to ratatui's `u16`, saturating.
+pub(crate) fn cells(count: usize) -> u16 {
+    u16::try_from(count).unwrap_or(u16::MAX)
 }
 
 #[cfg(test)]

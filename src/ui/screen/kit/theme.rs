@@ -7,8 +7,6 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use crate::{logic::run_view::cluster::ClusterHealth, pki::Verdict, ui::screen::StepStatus};
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Theme {
     /// Ordinary text.
@@ -65,16 +63,6 @@ impl Theme {
         // PuTTY would draw bold, reversed text in gray.
         let style = role.patch(self.plain).not_bold().reversed();
         Span::styled(format!(" {text} "), style)
-    }
-
-    pub(crate) fn health(&self, health: ClusterHealth) -> Style {
-        match health {
-            ClusterHealth::NotStarted | ClusterHealth::Unknown => self.plain,
-            ClusterHealth::Forming => self.busy,
-            ClusterHealth::Healthy => self.good,
-            ClusterHealth::Degraded => self.warn,
-            ClusterHealth::NoQuorum | ClusterHealth::NoWrites => self.bad,
-        }
     }
 
     /// A sentence in the role's color, then one in bold: what happened, and what it means.
@@ -157,24 +145,6 @@ impl Theme {
         self.bar(done, total, 20, self.busy)
     }
 
-    pub(crate) fn verdict(&self, verdict: Verdict) -> Span<'static> {
-        match verdict {
-            Verdict::Ok => self.ok(),
-            Verdict::Look => self.warning(),
-            Verdict::Wrong => self.error(),
-        }
-    }
-
-    /// The symbol for the status of a step.
-    pub(crate) fn status(&self, status: StepStatus) -> Span<'static> {
-        match status {
-            StepStatus::Done => self.ok(),
-            StepStatus::Current => Span::styled("▸", self.accent),
-            StepStatus::Pending => self.muted("·"),
-            StepStatus::Failed => self.error(),
-        }
-    }
-
     /// The pointer in front of a row, and the style of the row's name.
     pub(crate) fn pointer(&self, selected: bool) -> (Span<'static>, Style) {
         if selected {
@@ -182,5 +152,20 @@ impl Theme {
         } else {
             (Span::raw("  "), self.plain)
         }
+    }
+}
+
+/// What the terminal can display.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Appearance {
+    /// Use the terminal's 16 colors, not only bold and reverse.
+    pub color: bool,
+    /// Use ASCII characters only.
+    pub ascii: bool,
+}
+
+impl Default for Appearance {
+    fn default() -> Self {
+        Self { color: true, ascii: false }
     }
 }

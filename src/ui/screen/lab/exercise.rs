@@ -18,8 +18,15 @@ use crate::{
             exercise::{Exercise, Placeholders, Progress},
         },
     },
-    runtime::history::exercises::{Ending, ExerciseRecord, repaired_by},
-    ui::screen::{Context, Destination, Effect, Job, JobError, PageId, RunCommand, cluster::live},
+    runtime::{
+        engine::RunCommand,
+        history::exercises::{Ending, ExerciseRecord, repaired_by},
+    },
+    ui::screen::{
+        cluster::live,
+        frame::{Context, Destination, Effect, JobError, PageId},
+        model::job::Job,
+    },
 };
 
 /// How many polls may find the cluster healthy before a fault counts as having no effect. At one

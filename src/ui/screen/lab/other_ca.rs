@@ -6,7 +6,9 @@ use crate::{
     event::{Step, state::NodeState},
     runtime::fetch::offer::Offer,
     ui::screen::{
-        Context, Dialog, DialogKind, Effect, Exit, Job, JobError, wizard::widgets::offer,
+        frame::{Context, Dialog, DialogKind, Effect, Exit, JobError},
+        model::job::Job,
+        wizard::widgets::offer,
     },
 };
 

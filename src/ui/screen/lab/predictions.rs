@@ -17,7 +17,12 @@ use crate::{
         run_view::predictions::Prediction,
         training::predictions::Question,
     },
-    ui::screen::{Context, Effect, KeyHint, Model, RunCommand, kit::keymap::Command},
+    runtime::engine::RunCommand,
+    ui::screen::{
+        frame::{Context, Effect},
+        kit::{key_hint::KeyHint, keymap::Command},
+        model::Model,
+    },
 };
 
 /// A smaller window shows no questions: the page needs all its rows.

@@ -9,8 +9,9 @@ use crate::{
         training::exercise::{Exercise, ExerciseStep, Progress, Repair},
     },
     ui::screen::{
-        Context, Effect, Job,
         cluster::live::{self, MemberStatus},
+        frame::{Context, Effect},
+        model::job::Job,
     },
 };
 

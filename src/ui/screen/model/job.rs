@@ -1,6 +1,6 @@
 //! The slow work that the screen asks its front end for, and the results.
 
-use std::{fmt::Display, path::PathBuf};
+use std::path::PathBuf;
 
 use crate::{
     app::{
@@ -11,9 +11,7 @@ use crate::{
         report_file::SavedReport,
         user_files::completion::Completion,
     },
-    base::sanitize,
     cluster::{Address, Cluster, MemberName},
-    event::words::capitalize,
     logic::{
         connect::{Client, Connection, client_status::ClientStatus, outcome::Outcome},
         machine_list::Machine,
@@ -38,6 +36,7 @@ use crate::{
                 repair_options::RepairOptions,
             },
         },
+        frame::JobError,
         lab::exercise::{ExerciseJob, ExerciseReport},
         wizard::{
             answers::nodes::{LoginResult, SshRoute},
@@ -141,28 +140,6 @@ pub enum JobProgress {
     TransferNotice(String),
     /// Progress of building the practice machines.
     Build { percent: u8, task: String },
-}
-
-/// Why a job has failed: a lower-case clause, which more lines may follow. The page that shows it
-/// makes the sentence.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct JobError(String);
-
-impl JobError {
-    /// Sanitizes the message, which can quote a node or a file. Line breaks are kept.
-    pub fn new(error: impl Display) -> Self {
-        Self(sanitize::text(&error.to_string()))
-    }
-
-    pub(crate) fn as_str(&self) -> &str {
-        &self.0
-    }
-
-    /// The clause with a capital letter and a period.
-    pub(crate) fn to_sentence(&self) -> String {
-        format!("{}.", capitalize(&self.0))
-    }
 }
 
 /// The result of a job.

@@ -1,8 +1,8 @@
 //! The screen's pages. To add one, add it to the `pages!` list below.
 
 use crate::ui::screen::{
-    Page,
     cluster::pages::{backups, changes, cluster, commands, connect, edit},
+    frame::{Page, PageId},
     lab::pages::{building, by_hand, disposable, drill, exercises},
     run::pages::{guided, keys, progress as run, review, unreadable},
     wizard::pages::{
@@ -12,9 +12,6 @@ use crate::ui::screen::{
 
 macro_rules! pages {
     ($($(#[$doc:meta])* $name:ident in $field:ident,)+) => {
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::VariantArray)]
-        pub enum PageId { $($(#[$doc])* $name,)+ }
-
         /// All pages, each with its own state.
         #[derive(Debug, Default)]
         pub struct Pages { $($(#[$doc])* pub $field: $field::$name,)+ }
@@ -82,14 +79,4 @@ pages! {
     Disposable in disposable,
     /// Offers to copy missing keys from the nodes.
     Keys in keys,
-}
-
-#[expect(
-    clippy::derivable_impls,
-    reason = "the list above also makes fields, which take no #[default]"
-)]
-impl Default for PageId {
-    fn default() -> Self {
-        Self::Run
-    }
 }

@@ -22,14 +22,6 @@ pub struct PlanOrigin {
     is_returning: bool,
 }
 
-impl PageId {
-    /// Whether Esc leads from this page toward the Cluster page. Such a page can be open while the
-    /// cluster is checked.
-    pub(crate) fn is_below_cluster(self) -> bool {
-        matches!(self, Self::Changes | Self::Edit | Self::Backups | Self::Connect)
-    }
-}
-
 impl Model {
     /// What the next screen has to [inherit](Self::inherit), after this one has closed with `exit`.
     pub fn take_origin(&mut self, exit: Exit) -> Option<Box<PlanOrigin>> {

@@ -3,12 +3,9 @@
 use crate::{
     runtime::ssh::prompt::HostKeyStatus,
     ui::screen::{
-        Context, Dialog, DialogKind, Model, Overlay, PageId,
+        Dialog, DialogKind, Model, Overlay, PageId,
         cluster::live,
-        kit::{
-            keymap::{Command, KEYS},
-            text,
-        },
+        kit::keymap::{Command, KEYS},
         replay,
     },
 };
@@ -52,11 +49,6 @@ fn overlay_status(model: &Model) -> Option<String> {
         Overlay::Why | Overlay::Table | Overlay::Vitals | Overlay::Script => return None,
     };
     Some(status.to_owned())
-}
-
-/// Whether the status line can show all of `message`.
-pub(crate) fn fits(cx: &Context, message: &str) -> bool {
-    text::width(message) + 2 <= usize::from(cx.columns())
 }
 
 /// The status line below a dialog.

@@ -11,10 +11,13 @@ use crate::{
     base::units,
     runtime::history::chapters::Chapter,
     ui::screen::{
-        Context, StepStatus,
-        frame::mouse::Target,
-        kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
-        view::header::cells,
+        frame::{Context, StepStatus, mouse::Target},
+        kit::{
+            panel::Panel,
+            row_writer::RowWriter,
+            text::{self, cells},
+            theme::Theme,
+        },
     },
 };
 

@@ -14,7 +14,7 @@ use crate::{
     },
     runtime::ssh::connect::{AuthMethod, RootAccess},
     ui::screen::{
-        Context, PageId,
+        frame::{Context, PageId},
         wizard::answers::{
             draft::Draft,
             etcd::{self, SurveyState},

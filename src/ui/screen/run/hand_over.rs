@@ -4,7 +4,8 @@ use crate::{
     cluster::MemberName,
     event::{Step, state::NodeState, words::list},
     logic::{run_view::node_steps::StepState, script::task_name},
-    ui::screen::{Context, Destination, Dialog, DialogKind, Effect, PageId, RunCommand},
+    runtime::engine::RunCommand,
+    ui::screen::frame::{Context, Destination, Dialog, DialogKind, Effect, PageId},
 };
 
 pub(crate) fn is_required(cx: &Context, step: Step) -> bool {

@@ -3,7 +3,7 @@
 use crate::{
     cluster::{EtcdVersion, kubeadm},
     logic::spec::Application,
-    ui::screen::Context,
+    ui::screen::frame::Context,
 };
 
 pub(crate) fn is_for_kubeadm(cx: &Context) -> bool {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::{command_line, findings};
 use crate::{
     cluster::MemberName,
     event::{
@@ -14,10 +15,7 @@ use crate::{
         findings::{Diagnosis, FindingId, Fix, Tag, has_tag, placeholder},
         run_view::RunView,
     },
-    ui::screen::{
-        Context,
-        cluster::{live::findings, operations},
-    },
+    ui::screen::frame::Context,
 };
 
 /// A reason why the run stopped, ready for display.
@@ -212,7 +210,7 @@ fn describe_changed_steps(run: &RunView) -> String {
 pub fn headline(cx: &Context) -> String {
     match cx.run.ended {
         Some(Ended::Stopped) => {
-            format!("You stopped the run. `{}` continues from here.", operations::command(cx))
+            format!("You stopped the run. `{}` continues from here.", command_line::to_continue(cx))
         }
         Some(Ended::Refused) => "Something has to be fixed first. Nothing was changed.".to_owned(),
         _ => "Not every node finished.".to_owned(),

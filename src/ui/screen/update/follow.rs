@@ -4,7 +4,8 @@ use crate::{
     event::{Looked, Step},
     logic::{record::shell::ShellPurpose, run_view::RunView},
     ui::screen::{
-        Capabilities, Model, Page, PageId, cluster::live, lab::pages::by_hand::ByHand, replay,
+        Capabilities, Model, PageId, cluster::live, frame::Page, lab::pages::by_hand::ByHand,
+        replay,
     },
 };
 

@@ -7,7 +7,6 @@ use ratatui::{
     widgets::{Clear, Widget},
 };
 
-use super::header::cells;
 use crate::{
     app::confirmation::{Confirmation, Question, instruction, reset_warning_for},
     cluster::{MemberName, url_login},
@@ -21,17 +20,17 @@ use crate::{
         cluster::{
             fixes,
             live::{applications, backups},
-            operations,
         },
         frame::mouse::Target,
         kit::{
             field::{Field, view as field},
             panel::Panel,
             row_writer::RowWriter,
-            text,
+            text::{self, cells},
             theme::Theme,
         },
         lab::other_ca,
+        run::command_line,
     },
 };
 
@@ -149,7 +148,7 @@ fn question_text(model: &Model, kind: &DialogKind, name: &str) -> (&'static str,
 }
 
 fn start_run_text(model: &Model) -> (&'static str, Vec<String>) {
-    let command = operations::command(model);
+    let command = command_line::to_continue(model);
     let paragraphs = vec![
         "These are your own machines. quorate makes only the changes in this plan.".to_owned(),
         format!("q stops safely at any time. `{command}` continues."),
@@ -167,7 +166,7 @@ fn undo_text(model: &Model, node: usize, step: Step) -> (&'static str, Vec<Strin
 }
 
 fn stop_text(model: &Model) -> (&'static str, Vec<String>) {
-    let command = operations::command(model);
+    let command = command_line::to_continue(model);
     let paragraphs = vec![
         format!(
             "\"Stop after this change\" is always safe: nothing is left half done, and \
@@ -214,7 +213,7 @@ fn install_text(
     packages: &str,
     replaces_sample: bool,
 ) -> (&'static str, Vec<String>) {
-    let delete = operations::practice_command(model, Some("delete"));
+    let delete = command_line::practice_command(model, Some("delete"));
     let mut paragraphs = vec![format!(
         "The machines run on this computer, in a network of their own. \
          `{delete}` removes everything."

@@ -7,11 +7,9 @@ use crate::{
     logic::findings::FindingId,
     ui::screen::{
         Model,
-        cluster::{
-            live::{self, findings::application_problems},
-            operations::{self, lab_command},
-        },
+        cluster::live::{self, findings::application_problems},
         run::{
+            command_line::{self, lab_command},
             problems,
             verification::{VerificationLevel, verification_level},
             widgets::member_table,
@@ -169,7 +167,7 @@ fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<Str
     lines.extend(change_line(model));
     lines.extend([
         format!("  Changed       {}", problems::describe_changes(model)),
-        format!("  To continue   {}", operations::command(model)),
+        format!("  To continue   {}", command_line::to_continue(model)),
     ]);
     lines
 }

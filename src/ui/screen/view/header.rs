@@ -16,7 +16,12 @@ use crate::{
             edits::member_count,
             live::{folder, health},
         },
-        kit::{layout::Parts, row_writer::RowWriter, text, theme::Theme},
+        kit::{
+            layout::Parts,
+            row_writer::RowWriter,
+            text::{self, cells},
+            theme::Theme,
+        },
         replay::view as replay,
         run::hand_over,
         wizard::{answers::etcd, order as wizard},
@@ -255,9 +260,4 @@ fn breadcrumb_line(
         }
     }
     line
-}
-
-/// Converts a cell count to ratatui's `u16`, saturating.
-pub(crate) fn cells(count: usize) -> u16 {
-    u16::try_from(count).unwrap_or(u16::MAX)
 }

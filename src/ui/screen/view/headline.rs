@@ -7,14 +7,13 @@ use ratatui::{
     text::Line,
 };
 
-use super::header::cells;
 use crate::ui::screen::{
     Model,
     kit::{
         layout::split_top,
         panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
         row_writer::RowWriter,
-        text,
+        text::{self, cells},
         theme::Theme,
     },
     lab::predictions::view as prediction,

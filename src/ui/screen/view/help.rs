@@ -7,7 +7,6 @@ use ratatui::{
     widgets::{Clear, Widget},
 };
 
-use super::header::cells;
 use crate::{
     logic::training::lesson,
     ui::screen::{
@@ -17,7 +16,7 @@ use crate::{
             layout::split_bottom,
             panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
             row_writer::RowWriter,
-            text,
+            text::{self, cells},
             theme::Theme,
         },
         model::key_hints,

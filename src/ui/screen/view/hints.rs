@@ -8,12 +8,17 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::header::cells;
 use crate::ui::screen::{
     KeyHint, Model,
     frame::mouse::Target,
     key_hints,
-    kit::{keymap::Command, layout::Parts, row_writer::RowWriter, text, theme::Theme},
+    kit::{
+        keymap::Command,
+        layout::Parts,
+        row_writer::RowWriter,
+        text::{self, cells},
+        theme::Theme,
+    },
     status_line,
 };
 

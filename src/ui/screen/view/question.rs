@@ -5,13 +5,15 @@ use ratatui::{
     layout::{Margin, Rect},
 };
 
-use super::{header::cells, sidebar};
+use super::sidebar;
 use crate::ui::screen::{
     Model,
+    frame::Question,
     kit::{
         layout::{MIN_WIDTH_FOR_SIDEBAR, Parts, split_right, split_top},
         panel::{FRAME_ROWS, Panel},
         row_writer::RowWriter,
+        text::cells,
         theme::Theme,
     },
 };
@@ -23,28 +25,6 @@ const MAX_WHY_WIDTH: u16 = 60;
 const MIN_ROWS_FOR_SPACING: u16 = 16;
 /// The same for a page that needs all of an 80×24 window.
 const MIN_ROWS_FOR_SPACING_IF_FULL: u16 = 24;
-
-/// The one question or headline of a page.
-pub(crate) struct Question {
-    title: String,
-    detail: String,
-}
-
-impl Question {
-    pub(crate) fn new(title: impl Into<String>) -> Self {
-        Self { title: title.into(), detail: String::new() }
-    }
-
-    /// Shows the page's own headline in the question's place.
-    pub(crate) fn from_headline() -> Self {
-        Self::new("")
-    }
-
-    /// Adds a dim line below the question.
-    pub(crate) fn detail(self, detail: impl Into<String>) -> Self {
-        Self { detail: detail.into(), ..self }
-    }
-}
 
 pub(crate) fn draw(
     model: &Model,

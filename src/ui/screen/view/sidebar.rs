@@ -3,21 +3,17 @@
 
 use ratatui::{buffer::Buffer, layout::Rect};
 
-use super::header::cells;
-use crate::{
-    cluster::quorum,
-    ui::screen::{
-        Model, Overlay, PageId,
-        kit::{
-            layout::split_top,
-            panel::{FRAME_ROWS, Panel},
-            row_writer::RowWriter,
-            text,
-            theme::Theme,
-        },
-        run::widgets::cluster_panel,
-        wizard::widgets::sketch,
+use crate::ui::screen::{
+    Model, Overlay, PageId,
+    kit::{
+        layout::split_top,
+        panel::{FRAME_ROWS, Panel},
+        row_writer::RowWriter,
+        text::cells,
+        theme::Theme,
     },
+    run::widgets::cluster_panel,
+    wizard::widgets::sketch,
 };
 
 /// The minimum number of free rows below the sidebar for the cluster's picture to be drawn there.
@@ -65,44 +61,4 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     }
     let key = if model.typing() { "F1" } else { "w" };
     writer.overflow_hint(theme.more(if is_overlay { "PgDn" } else { key }));
-}
-
-pub(crate) fn paragraphs(writer: &mut RowWriter<'_>, lines: &[String]) {
-    for line in lines {
-        paragraph(writer, line);
-    }
-}
-
-/// Writes a wrapped paragraph. An indented line is treated as code.
-fn paragraph(writer: &mut RowWriter<'_>, line: &str) {
-    if line.is_empty() {
-        writer.blank();
-    } else if line.starts_with("  ") {
-        for line in text::wrap_code(line, writer.width()) {
-            writer.line(line);
-        }
-    } else {
-        writer.paragraph(line);
-    }
-}
-
-/// Sidebar text on why a cluster has an odd number of members.
-pub(crate) fn quorum_help() -> Vec<String> {
-    let mut lines: Vec<String> = vec![
-        "Every member has a copy of all data. A write succeeds once more than half of \
-         the members have it on disk. That majority is the quorum."
-            .to_owned(),
-        String::new(),
-        "  members   needed   can fail".to_owned(),
-    ];
-    for n in [1, 3, 4, 5, 7] {
-        lines.push(format!("  {n:^7}   {:^6}   {:^8}", quorum(n), n - quorum(n)));
-    }
-    lines.push(String::new());
-    lines.push(
-        "Four members can lose only one, the same as three. The fourth just adds a machine that can \
-         break."
-            .to_owned(),
-    );
-    lines
 }

@@ -3,7 +3,7 @@
 //! Pages with nothing to ask are skipped. Going back reaches Access anyway, and loses no answer.
 
 use super::answers::{access, certificates, clients, etcd, nodes};
-use crate::ui::screen::{Context, Effect, OpenedFrom, PageId, frame::breadcrumbs::StepStatus};
+use crate::ui::screen::frame::{Context, Effect, OpenedFrom, PageId, StepStatus};
 
 /// The pages between Welcome and Review, in order, with their breadcrumb labels.
 pub(crate) const PAGES: &[(PageId, &str)] = &[

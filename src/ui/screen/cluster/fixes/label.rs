@@ -4,7 +4,7 @@ use super::FixOffer;
 use crate::{
     event::words::number,
     logic::findings::{Fix, FixKind},
-    ui::screen::{Context, cluster::live},
+    ui::screen::{cluster::live, frame::Context},
 };
 
 impl FixOffer {

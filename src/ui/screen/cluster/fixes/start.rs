@@ -9,9 +9,9 @@ use crate::{
         steps::{Consents, Operation, Request},
     },
     ui::screen::{
-        Artifact, CertificateFiles, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
-        JobError, PageId,
         cluster::operations::{self, COMPACT},
+        frame::{Context, Destination, Dialog, DialogKind, Effect, Exit, JobError, PageId},
+        model::job::{Artifact, CertificateFiles, Job},
     },
 };
 

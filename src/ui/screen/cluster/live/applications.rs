@@ -8,7 +8,11 @@ use crate::{
         connect::{Client, client_status::ClientStatus},
         findings::Diagnosis,
     },
-    ui::screen::{Context, Effect, Job, PageId, cluster::live},
+    ui::screen::{
+        cluster::live,
+        frame::{Context, Effect, PageId},
+        model::job::Job,
+    },
 };
 
 /// How often the applications are checked again: `quorate connect` in another terminal can change

@@ -8,7 +8,11 @@ use crate::{
         snapshot::Snapshot,
         status::{BackupEntry, BackupStatus},
     },
-    ui::screen::{Context, Effect, Job, JobError, PageId, cluster::live},
+    ui::screen::{
+        cluster::live,
+        frame::{Context, Effect, JobError, PageId},
+        model::job::Job,
+    },
 };
 
 const POLL_INTERVAL: Duration = Duration::from_mins(1);
@@ -83,11 +87,6 @@ pub(crate) fn on_listed(cx: &mut Context, status: BackupStatus, now_unix: i64) {
 pub fn listing(cx: &Context) -> Option<(&BackupStatus, i64)> {
     let Listing { status, epoch_unix } = cx.backups.listing.as_ref()?;
     Some((status, epoch_unix + cx.now.as_secs().cast_signed()))
-}
-
-/// The schedule in this run's cluster file.
-pub(crate) fn policy(cx: &Context) -> Option<&crate::cluster::backup::BackupPolicy> {
-    cx.spec.as_ref()?.etcd.backup.as_ref()
 }
 
 /// The dialog that Enter on a backup opens.

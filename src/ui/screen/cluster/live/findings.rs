@@ -4,18 +4,16 @@ use super::{Status, applications, backups, folder, health::shows_failure, repair
 use crate::{
     cluster::MemberName,
     event::Finding,
-    logic::{
-        findings::{
-            Detected, Diagnosis, FindingId, Findings, Fix, Key, Occasion, Screen, Source, Tag,
-            decide,
-        },
-        run_view::RunView,
+    logic::findings::{
+        Detected, Diagnosis, FindingId, Findings, Fix, Key, Occasion, Screen, Source, Tag, decide,
     },
-    ui::screen::{Context, cluster::live},
+    ui::screen::{
+        cluster::live,
+        frame::Context,
+        run::findings::{DiagnosedFinding, of_run},
+    },
 };
 
-/// Two rows of a panel, at 80 columns.
-const MAX_REMEDY_BYTES: usize = 130;
 const FIRST_POLLS_MS: u64 = 10_000;
 
 /// What `quorate status` would report now. It is checked along with the applications.
@@ -24,39 +22,6 @@ pub struct StatusFindings {
     pub findings: Vec<Diagnosis>,
     /// When the first of the certificates that the members serve expires.
     pub certificate_end_unix: Option<i64>,
-}
-
-/// A finding with its typed source. An older log's finding cannot be worded again from that source.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DiagnosedFinding {
-    pub finding: Finding,
-    pub diagnosis: Diagnosis,
-}
-
-impl From<Diagnosis> for DiagnosedFinding {
-    fn from(diagnosis: Diagnosis) -> Self {
-        Self { finding: diagnosis.finding(), diagnosis }
-    }
-}
-
-/// A run's findings: causes first, then their consequences, then warnings.
-pub(crate) fn of_run(run: &RunView) -> Vec<DiagnosedFinding> {
-    let mut all: Vec<_> = run.findings.iter().map(|finding| for_page(run, finding)).collect();
-    all.sort_by_key(|DiagnosedFinding { diagnosis, .. }| {
-        (!diagnosis.is_blocker(), diagnosis.has_tag(Tag::Consequence))
-    });
-    all
-}
-
-/// One of the run's findings, as a page shows it.
-pub(crate) fn for_page(run: &RunView, finding: &Finding) -> DiagnosedFinding {
-    let mut found =
-        DiagnosedFinding { finding: finding.clone(), diagnosis: run.diagnosis(finding) };
-    if finding.remedy.len() > MAX_REMEDY_BYTES && !found.diagnosis.manual_steps().is_empty() {
-        found.finding.remedy =
-            found.diagnosis.remedy_without_steps("\"Show the commands\" has the steps.");
-    }
-    found
 }
 
 /// The first current fault that the user has to repair with commands.

@@ -9,7 +9,7 @@ use crate::{
         firewall::{Firewall, Rule},
         firewall_survey::FirewallSurvey,
     },
-    ui::screen::JobError,
+    ui::screen::frame::JobError,
 };
 
 #[derive(Clone, Debug, Default)]

@@ -5,7 +5,11 @@ use std::time::Duration;
 use crate::{
     event::Intent,
     logic::findings::{Diagnosis, FindingId, Key, found, values},
-    ui::screen::{Context, Effect, Exit, Job, JobError, PageId, cluster::live},
+    ui::screen::{
+        cluster::live,
+        frame::{Context, Effect, Exit, JobError, PageId},
+        model::job::Job,
+    },
 };
 
 /// Shorter than the pause between two polls, whose ticks drive the watch.

@@ -4,7 +4,7 @@ use super::folder;
 use crate::{
     event::Intent,
     logic::run_view::FRESH_MS,
-    ui::screen::{Context, cluster::live},
+    ui::screen::{cluster::live, frame::Context},
 };
 
 /// Whether to show the run's failure instead of the cluster's health. After a failed run, the

@@ -6,7 +6,10 @@ use super::health::shows_failure;
 use crate::{
     cluster::MemberName,
     logic::survey::journal::JournalTail,
-    ui::screen::{Context, Effect, Job, JobError, Overlay, PageId},
+    ui::screen::{
+        frame::{Context, Effect, JobError, Overlay, PageId},
+        model::job::Job,
+    },
 };
 
 /// The pause between two reads while the journal fills the page.

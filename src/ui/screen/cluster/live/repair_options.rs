@@ -3,10 +3,7 @@
 
 use std::{fmt::Display, time::Duration};
 
-use super::{
-    findings::{self, DiagnosedFinding},
-    health::shows_failure,
-};
+use super::health::shows_failure;
 use crate::{
     event::{Ended, Intent},
     logic::{
@@ -15,7 +12,11 @@ use crate::{
         status::Health,
         training::exercise,
     },
-    ui::screen::{Context, Effect, Job, JobError},
+    ui::screen::{
+        frame::{Context, Effect, JobError},
+        model::job::Job,
+        run::findings::{DiagnosedFinding, of_run},
+    },
 };
 
 /// The pause before the same fault is checked again, in case the user has fixed a part of it.
@@ -45,7 +46,7 @@ pub struct State {
 
 impl RepairOptions {
     pub fn of(check: &RunView) -> Self {
-        Self { can_repair: up_helps(check), findings: findings::of_run(check), error: None }
+        Self { can_repair: up_helps(check), findings: of_run(check), error: None }
     }
 
     pub fn failed(error: impl Display) -> Self {

@@ -1,6 +1,6 @@
 //! The Backups page: saves a backup, lists the existing ones, and rehearses or restores one.
 
-mod view;
+pub(crate) mod view;
 
 use ratatui::buffer::Buffer;
 
@@ -12,21 +12,23 @@ use crate::{
         training::lesson,
     },
     ui::screen::{
-        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError, Overlay,
-        Page, PageId,
         cluster::{
             edits::EditKind,
             fixes,
             live::backups::{self, BackupJob, BackupReport},
         },
         frame::{
-            form::{Form, controls::Controls, focus::Focus},
+            Context, Destination, Dialog, DialogKind, Effect, Exit, Form, JobError, Overlay, Page,
+            PageId, Question,
+            dialog::choice::Choice,
+            form::{controls::Controls, focus::Focus},
             prose,
         },
-        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
-        model::key_hints::KeyHint,
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
+        },
+        model::job::Job,
         run::widgets::lesson as lesson_view,
-        view::question::Question,
     },
 };
 
@@ -136,7 +138,7 @@ impl Form for Backups {
             "saves a verified snapshot on this computer",
         );
         if cx.capabilities.edit {
-            let schedule = match backups::policy(cx) {
+            let schedule = match cx.backup_policy() {
                 Some(policy) => format!("{}, keeps {}", policy.schedule, policy.keep),
                 None => "none yet".to_owned(),
             };

@@ -5,12 +5,15 @@ use ratatui::buffer::Buffer;
 use crate::{
     logic::steps::Operation,
     ui::screen::{
-        Context, Destination, Effect, Exit, Page, PageId,
         cluster::{edits::EditKind, fixes::is_unmanaged, operations},
-        frame::form::{Form, controls::Controls, focus::Focus, view::FormView},
-        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
-        model::key_hints::KeyHint,
-        view::{question::Question, sidebar},
+        frame::{
+            Context, Destination, Effect, Exit, Form, Page, PageId, Question,
+            form::{controls::Controls, focus::Focus, view::FormView},
+            sidebar,
+        },
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
+        },
     },
 };
 

@@ -21,8 +21,6 @@ use crate::{
     event::{Step, words::count},
     logic::{findings::Diagnosis, machine_kind::MachineKind},
     ui::screen::{
-        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError, OpenedFrom,
-        Overlay, Page, PageId, ReplaySource,
         cluster::{
             edits::EditKind,
             fixes,
@@ -33,16 +31,20 @@ use crate::{
             },
         },
         frame::{
-            buttons as menu,
-            form::{Form, controls::Controls, focus::Focus},
+            Context, Destination, Dialog, DialogKind, Effect, Exit, Form, JobError, OpenedFrom,
+            Overlay, Page, PageId, Question, ReplaySource, buttons as menu,
+            dialog::choice::Choice,
+            form::{controls::Controls, focus::Focus},
+            sidebar,
         },
-        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
+        },
         lab::{
             exercise::{self, help},
             predictions::Topic,
         },
-        model::key_hints::KeyHint,
-        view::{question::Question, sidebar},
+        model::job::Job,
     },
 };
 

@@ -11,14 +11,17 @@ use ratatui::{
 use crate::{
     logic::findings::{Diagnosis, ManualStep},
     ui::screen::{
-        Context, Destination, Effect, Exit, Model, Page, PageId, StepStatus,
         cluster::live::findings,
-        frame::form::{Form, controls::Controls, focus::Focus},
-        kit::{
-            keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+        frame::{
+            Context, Destination, Effect, Exit, Form, Page, PageId, StepStatus,
+            form::{controls::Controls, focus::Focus},
+            sidebar,
         },
-        model::key_hints::KeyHint,
-        view::sidebar,
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter,
+            text, theme::Theme,
+        },
+        model::Model,
     },
 };
 

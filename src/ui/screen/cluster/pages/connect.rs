@@ -15,16 +15,20 @@ use crate::{
         spec::Application,
     },
     ui::screen::{
-        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError, Overlay,
-        Page, PageId,
         cluster::{fixes, live::applications},
-        frame::form::{Form, controls::Controls, focus::Focus},
-        kit::{
-            field::Field, keymap::Command, layout::Parts, row_writer::RowWriter, text, theme::Theme,
+        frame::{
+            Context, Destination, Dialog, DialogKind, Effect, Exit, Form, JobError, Overlay, Page,
+            PageId, Question,
+            dialog::choice::Choice,
+            form::{controls::Controls, focus::Focus},
+            sidebar,
         },
-        model::key_hints::KeyHint,
+        kit::{
+            field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
+            text, theme::Theme,
+        },
+        model::job::Job,
         run::kubernetes,
-        view::{question::Question, sidebar},
     },
 };
 

@@ -19,12 +19,17 @@ use crate::{
     app::edits::{ClusterFile, EditJob, EditReport},
     logic::{findings::FindingId, machine_list::Machine, steps::Request},
     ui::screen::{
-        Context, Destination, Effect, Exit, Job, JobError, Page, PageId,
         cluster::edits::{EditKind, NewMember, NewMemberError},
-        frame::form::{Form, controls::Controls, focus::Focus},
-        kit::{field::Field, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
-        model::key_hints::KeyHint,
-        view::{question::Question, sidebar},
+        frame::{
+            Context, Destination, Effect, Exit, Form, JobError, Page, PageId, Question,
+            form::{controls::Controls, focus::Focus},
+            sidebar,
+        },
+        kit::{
+            field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
+            theme::Theme,
+        },
+        model::job::Job,
     },
 };
 

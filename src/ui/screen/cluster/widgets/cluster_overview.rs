@@ -1,7 +1,7 @@
 //! Shows the members' states in the rows that a page leaves free.
 
 use crate::ui::screen::{
-    Context,
+    frame::Context,
     kit::{row_writer::RowWriter, theme::Theme},
     run::widgets::{member_table, picture},
 };

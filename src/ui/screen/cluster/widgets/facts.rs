@@ -23,14 +23,13 @@ use crate::{
     },
     pki::inspect::SOON,
     ui::screen::{
-        Context,
         cluster::live::{self, applications, backups},
+        frame::Context,
         kit::{
             panel::{FRAME_ROWS, Panel},
-            text,
+            text::{self, cells},
             theme::Theme,
         },
-        view::header::cells,
     },
 };
 

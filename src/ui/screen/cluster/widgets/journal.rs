@@ -7,9 +7,8 @@ use crate::{
     base::units::TimeStyle,
     logic::survey::journal::{JournalEntry, Level},
     ui::screen::{
-        Context, Overlay,
         cluster::live::journal,
-        frame::names,
+        frame::{Context, Overlay, names},
         kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
     },
 };

@@ -2,8 +2,10 @@
 
 use tui_input::InputRequest;
 
-use super::Dialog;
-use crate::{runtime::ssh::prompt::Prompt, ui::screen::Model};
+use crate::{
+    runtime::ssh::prompt::Prompt,
+    ui::screen::{frame::Dialog, model::Model},
+};
 
 /// Compares a fingerprint pasted from the machine's console with the one in the dialog. A match
 /// preselects Accept, but the user still has to confirm.

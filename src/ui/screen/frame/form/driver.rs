@@ -2,15 +2,15 @@
 
 use tui_input::InputRequest;
 
-use super::{Form, focus::Slot};
+use super::focus::Slot;
 use crate::ui::screen::{
-    Context, Effect, Job,
-    frame::buttons as menu,
+    frame::{Context, Effect, Form, buttons as menu},
     kit::{
         field::Field,
         keymap::Command,
         outline::{Control, Outline},
     },
+    model::job::Job,
 };
 
 /// A [`Form`] without its type of ID, so that `update` can drive every page alike. An index is a

@@ -6,19 +6,17 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{Form, controls::Controls};
+use super::controls::Controls;
 use crate::ui::screen::{
-    Context,
-    frame::mouse::Target,
+    frame::{Context, Form, mouse::Target},
     kit::{
         field::{Field, view as field},
         outline::Control,
         panel::Panel,
         row_writer::RowWriter,
-        text,
+        text::{self, cells},
         theme::Theme,
     },
-    view::header::cells,
 };
 
 /// The cells of the pointer in front of a row.

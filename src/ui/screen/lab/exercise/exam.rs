@@ -6,7 +6,10 @@
 use super::{Attempt, ExerciseJob, Phase, end_with, record, record_mistake};
 use crate::{
     logic::{record::exercise::ExerciseAction, training::exercise::Progress},
-    ui::screen::{Context, Effect, Job, JobError},
+    ui::screen::{
+        frame::{Context, Effect, JobError},
+        model::job::Job,
+    },
 };
 
 /// What the user can do about an exam.

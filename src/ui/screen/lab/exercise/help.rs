@@ -6,7 +6,11 @@ use crate::{
     cluster::MemberName,
     event::Hint,
     logic::record::exercise::ExerciseAction,
-    ui::screen::{Context, Effect, cluster::live, lab::repair_shell},
+    ui::screen::{
+        cluster::live,
+        frame::{Context, Effect},
+        lab::repair_shell,
+    },
 };
 
 /// The index of the current step, and the highest level of help that the user has opened for it.

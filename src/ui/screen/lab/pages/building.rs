@@ -9,11 +9,14 @@ use ratatui::buffer::Buffer;
 use crate::{
     cluster::quorum,
     ui::screen::{
-        Context, Effect, Exit, JobError, Page, StepStatus,
-        frame::form::{Form, controls::Controls, focus::Focus},
-        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
-        model::key_hints::KeyHint,
-        view::sidebar,
+        frame::{
+            Context, Effect, Exit, Form, JobError, Page, StepStatus,
+            form::{controls::Controls, focus::Focus},
+            sidebar,
+        },
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
+        },
     },
 };
 

@@ -40,11 +40,15 @@ use crate::{
         run_view::{guidance::Checklist, node_steps::StepState},
         training::{checklist::is_listed, exercise::Repair, feedback::Feedback},
     },
+    runtime::engine::RunCommand,
     ui::screen::{
-        Context, Destination, Dialog, Effect, Exit, Page, RunCommand, StepStatus,
         cluster::live::RepairShell,
-        frame::{breadcrumbs, form::focus::Focus},
+        frame::{
+            Context, Destination, Dialog, Effect, Exit, Page, PageId, StepStatus, breadcrumbs,
+            form::focus::Focus,
+        },
         kit::{
+            key_hint::KeyHint,
             keymap::Command,
             layout::{MIN_WIDTH_FOR_SIDEBAR, Parts},
             panel::FRAME_COLUMNS,
@@ -52,7 +56,6 @@ use crate::{
             theme::Theme,
         },
         lab::{exercise::help as exercise_help, predictions::Topic, repair_shell},
-        model::{key_hints::KeyHint, pages::PageId},
         run::{
             hand_over::{self, HandOver},
             problems::{Problem, problems},

@@ -6,13 +6,16 @@ use ratatui::buffer::Buffer;
 use crate::{
     app::confirmation::Confirmation,
     ui::screen::{
-        Choice, Context, Dialog, DialogKind, Effect, Exit, Page, StepStatus,
-        frame::form::{Form, controls::Controls, focus::Focus},
-        kit::{
-            keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+        frame::{
+            Context, Dialog, DialogKind, Effect, Exit, Form, Page, StepStatus,
+            dialog::choice::Choice,
+            form::{controls::Controls, focus::Focus},
+            sidebar,
         },
-        model::key_hints::KeyHint,
-        view::sidebar,
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter,
+            text, theme::Theme,
+        },
     },
 };
 

@@ -16,16 +16,18 @@ use crate::{
             lesson::lesson,
         },
     },
+    runtime::engine::{DrillStep, RunCommand},
     ui::screen::{
-        Context, Destination, Dialog, DrillStep, Effect, Exit, Page, RunCommand, StepStatus,
         cluster::live,
         frame::{
-            form::{Form, controls::Controls, focus::Focus},
+            Context, Destination, Dialog, Effect, Exit, Form, Page, PageId, StepStatus,
+            form::{controls::Controls, focus::Focus},
             prose,
         },
-        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
+        },
         lab::predictions::Topic,
-        model::{key_hints::KeyHint, pages::PageId},
     },
 };
 

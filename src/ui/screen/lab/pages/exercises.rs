@@ -10,9 +10,15 @@ use self::entry::{Entry, Section, entries, next};
 use crate::{
     logic::{record::prediction::AskedQuestion, training::exercise::Exercise},
     ui::screen::{
-        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, Page, PageId,
-        frame::form::{Form, controls::Controls, focus::Focus},
-        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
+        frame::{
+            Context, Destination, Dialog, DialogKind, Effect, Exit, Form, Page, PageId,
+            dialog::choice::Choice,
+            form::{controls::Controls, focus::Focus},
+            sidebar,
+        },
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
+        },
         lab::{
             exercise::{
                 self,
@@ -20,8 +26,7 @@ use crate::{
             },
             predictions,
         },
-        model::key_hints::KeyHint,
-        view::sidebar,
+        model::job::Job,
     },
 };
 

@@ -8,7 +8,11 @@ use crate::{
         run_view::cluster::ClusterHealth,
         training::predictions::{Source, Watch, script},
     },
-    ui::screen::{Context, Effect, Job, JobError, run::widgets::step_panels::manual_watch},
+    ui::screen::{
+        frame::{Context, Effect, JobError},
+        model::job::Job,
+        run::widgets::step_panels::manual_watch,
+    },
 };
 
 /// How long writes must stall without a quorum before the observed answer is "no": three election

@@ -8,10 +8,10 @@ use ratatui::{
 use crate::{
     logic::run_view::predictions::Prediction,
     ui::screen::{
-        Context, Model,
-        frame::mouse::Target,
+        frame::{Context, mouse::Target},
         kit::{keymap::Command, row_writer::RowWriter, text, theme::Theme},
         lab::predictions,
+        model::Model,
     },
 };
 

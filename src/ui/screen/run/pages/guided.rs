@@ -15,15 +15,17 @@ use crate::{
         words::number,
     },
     logic::record::{Detail, Entry, Record, guidance::Pause},
+    runtime::engine::RunCommand,
     ui::screen::{
-        Context, Destination, Dialog, Effect, Overlay, Page, RunCommand, StepStatus,
         frame::{
+            Context, Destination, Dialog, Effect, Form, Overlay, Page, PageId, StepStatus,
             breadcrumbs,
-            form::{Form, controls::Controls, focus::Focus},
+            form::{controls::Controls, focus::Focus},
         },
-        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
+        },
         lab::predictions::{self, Topic},
-        model::{key_hints::KeyHint, pages::PageId},
         run::{
             hand_over::{self, HandOver},
             widgets::{

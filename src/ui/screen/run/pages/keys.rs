@@ -5,11 +5,15 @@ use ratatui::buffer::Buffer;
 use crate::{
     app::keys::WARNING,
     ui::screen::{
-        Context, Effect, Exit, Page, StepStatus,
-        frame::form::{Form, controls::Controls, focus::Focus},
-        kit::{keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter, theme::Theme},
-        model::key_hints::KeyHint,
-        view::sidebar,
+        frame::{
+            Context, Effect, Exit, Form, Page, StepStatus,
+            form::{controls::Controls, focus::Focus},
+            sidebar,
+        },
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter,
+            theme::Theme,
+        },
     },
 };
 

@@ -9,11 +9,16 @@ use crate::{
         Step,
         state::{Link, NodeState},
     },
+    runtime::engine::RunCommand,
     ui::screen::{
-        Context, Destination, Dialog, Effect, Exit, Page, RunCommand,
-        frame::form::{Form, controls::Controls, focus::Focus},
-        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, text, theme::Theme},
-        model::{key_hints::KeyHint, pages::PageId},
+        frame::{
+            Context, Destination, Dialog, Effect, Exit, Form, Page, PageId,
+            form::{controls::Controls, focus::Focus},
+        },
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, text,
+            theme::Theme,
+        },
         run::widgets::{lesson, progress, step_words},
     },
 };

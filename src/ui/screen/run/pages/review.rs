@@ -15,14 +15,20 @@ use crate::{
         script::layout,
         steps::Operation,
     },
+    runtime::engine::RunCommand,
     ui::screen::{
-        Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
-        JobError, Overlay, Page, RunCommand, RunMode,
-        frame::form::{Form, controls::Controls, focus::Focus},
-        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
-        model::{key_hints::KeyHint, pages::PageId},
+        frame::{
+            BottomPane, Context, Destination, Dialog, DialogKind, Effect, Exit, Form, JobError,
+            Overlay, Page, PageId, Question, RunMode,
+            dialog::choice::Choice,
+            form::{controls::Controls, focus::Focus},
+            sidebar,
+        },
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
+        },
+        model::job::{Artifact, Job},
         run::{hand_over::HandOver, problems::replaceable_node, widgets::diffs},
-        view::{question::Question, sidebar},
     },
 };
 

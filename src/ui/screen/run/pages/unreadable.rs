@@ -3,20 +3,19 @@
 use ratatui::buffer::Buffer;
 
 use crate::ui::screen::{
-    Context, Effect, Exit, Page, StepStatus,
     frame::{
-        cluster_file,
-        form::{Form, controls::Controls, focus::Focus},
+        Context, Effect, Exit, Form, Page, StepStatus, cluster_file,
+        form::{controls::Controls, focus::Focus},
+        sidebar,
     },
     kit::{
+        key_hint::KeyHint,
         keymap::Command,
         layout::Parts,
         panel::{Emphasis, Panel},
         row_writer::RowWriter,
         theme::Theme,
     },
-    model::key_hints::KeyHint,
-    view::sidebar,
 };
 
 #[derive(Debug, Default)]

@@ -16,8 +16,7 @@ use crate::{
     },
     logic::script::task_name,
     ui::screen::{
-        Context,
-        frame::names,
+        frame::{Context, names},
         kit::{panel::Panel, text, theme::Theme},
     },
 };

@@ -14,13 +14,12 @@ use crate::{
         run_view::changes::{ChangeRow, ChangeStatus},
     },
     ui::screen::{
-        Context, StepStatus,
+        frame::{Context, StepStatus},
         kit::{
             panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
-            text,
+            text::{self, cells},
             theme::Theme,
         },
-        view::header::cells,
     },
 };
 

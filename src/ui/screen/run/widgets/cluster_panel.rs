@@ -4,7 +4,7 @@ use ratatui::{buffer::Buffer, layout::Rect};
 
 use super::picture;
 use crate::ui::screen::{
-    Context,
+    frame::Context,
     kit::{panel::Panel, theme::Theme},
 };
 

@@ -9,7 +9,7 @@ use crate::{
     event::FileChange,
     logic::script::layout,
     ui::screen::{
-        Context,
+        frame::Context,
         kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
     },
 };

@@ -8,16 +8,14 @@ use crate::{
     base::units,
     logic::run_view::{cluster::MemberState, history::Moment},
     ui::screen::{
-        Context,
         cluster::live::journal,
-        frame::names,
+        frame::{Context, names},
         kit::{
             panel::{FRAME_ROWS, Panel},
             row_writer::RowWriter,
-            text,
+            text::{self, cells},
             theme::Theme,
         },
-        view::header::cells,
     },
 };
 

@@ -14,8 +14,7 @@ use crate::{
         },
     },
     ui::screen::{
-        Context, Overlay,
-        frame::prose,
+        frame::{Context, Overlay, prose},
         kit::{row_writer::RowWriter, theme::Theme},
         lab::{exercise, repair_shell},
     },

@@ -2,8 +2,8 @@
 
 use super::activity;
 use crate::ui::screen::{
-    Context, Overlay,
     cluster::live,
+    frame::{Context, Overlay},
     kit::{panel::Panel, row_writer::RowWriter, scroll::Scroll, text, theme::Theme},
 };
 

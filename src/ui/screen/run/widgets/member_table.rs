@@ -11,7 +11,7 @@ use crate::{
         table::{member_table, predicted},
     },
     ui::screen::{
-        Context, Overlay,
+        frame::{Context, Overlay},
         kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
     },
 };

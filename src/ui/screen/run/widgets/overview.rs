@@ -8,7 +8,7 @@ use crate::{
     event::Step,
     logic::script::layout,
     ui::screen::{
-        Context,
+        frame::Context,
         kit::{row_writer::RowWriter, theme::Theme},
     },
 };

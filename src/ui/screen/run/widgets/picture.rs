@@ -14,8 +14,7 @@ use ratatui::{
 use crate::{
     logic::run_view::cluster::{ClusterHealth, ClusterState, Member, MemberState, Role},
     ui::screen::{
-        Context,
-        frame::names,
+        frame::{Context, names},
         kit::{row_writer::RowWriter, text, theme::Theme},
     },
 };

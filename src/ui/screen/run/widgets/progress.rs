@@ -18,7 +18,7 @@ use crate::{
         training::lesson::Block,
     },
     ui::screen::{
-        Context,
+        frame::Context,
         kit::{
             layout::{HEADER_ROWS, split_bottom, split_right, split_top},
             panel::{FRAME_ROWS, Panel},

@@ -5,8 +5,9 @@ use ratatui::text::{Line, Span};
 use crate::{
     event::{TaskPlan, state::TaskState},
     ui::screen::{
-        Model, PageId,
+        frame::PageId,
         kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
+        model::Model,
     },
 };
 

@@ -19,16 +19,14 @@ use crate::{
     },
     logic::findings::FindingId,
     ui::screen::{
-        Context,
-        frame::{mouse::Target, names},
+        frame::{Context, mouse::Target, names},
         kit::{
             layout::{split_left, split_right, split_top},
             panel::{Emphasis, FRAME_ROWS, Panel},
             row_writer::RowWriter,
-            text,
+            text::{self, cells},
             theme::Theme,
         },
-        view::header::cells,
     },
 };
 

@@ -4,11 +4,13 @@ use ratatui::text::{Line, Span};
 
 use super::quorum;
 use crate::{
-    event::{Intent, Step, words::number},
+    event::{
+        Intent, Step,
+        words::{capitalize, number},
+    },
     ui::screen::{
-        Context,
+        frame::Context,
         kit::{text, theme::Theme},
-        model::status_line,
     },
 };
 
@@ -69,7 +71,7 @@ fn tally(cx: &Context, step: Step) -> Option<String> {
     }
 
     let share = match done {
-        _ if done < total => format!("{} of {}", text::capitalize(&number(done)), number(total)),
+        _ if done < total => format!("{} of {}", capitalize(&number(done)), number(total)),
         2 => "Both".to_owned(),
         _ => format!("All {}", number(total)),
     };
@@ -96,7 +98,7 @@ pub(crate) fn hint(cx: &Context, step: Step) -> &'static str {
         Step::Install if cx.run.installs_release => {
             "Each machine verifies the release's checksum before it unpacks it."
         }
-        Step::Install if status_line::fits(cx, MASKED) => MASKED,
+        Step::Install if text::width(MASKED) + 2 <= usize::from(cx.columns()) => MASKED,
         Step::Install => "The package would start a cluster of one, so etcd is masked meanwhile.",
         Step::Configure => {
             "Each member gets its own name and address, and the same list of members."

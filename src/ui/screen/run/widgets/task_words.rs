@@ -4,7 +4,7 @@ use crate::{
     base::units,
     event::{Step, TaskId, state::NodeState},
     logic::script::task_name,
-    ui::screen::{Context, kit::text},
+    ui::screen::{frame::Context, kit::text},
 };
 
 /// How apt's progress messages begin in the C locale, and the words for them.

@@ -17,7 +17,7 @@ use self::{keys::HostKeyState, pasted_keys::PastedKey, secrets::Secrets};
 use super::nodes;
 use crate::{
     cluster::Address,
-    ui::screen::{Context, Destination, Effect, PageId, RunMode},
+    ui::screen::frame::{Context, Destination, Effect, PageId, RunMode},
 };
 
 #[derive(Clone, Debug, Default)]

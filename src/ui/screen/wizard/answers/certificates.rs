@@ -15,7 +15,11 @@ use crate::{
     },
     cluster::TlsPaths,
     pki::{Check, Need, Verdict, sort::Column},
-    ui::screen::{Context, Effect, Job, JobError, kit::field::Field},
+    ui::screen::{
+        frame::{Context, Effect, JobError},
+        kit::field::Field,
+        model::job::Job,
+    },
 };
 
 /// The table's rows, in order.

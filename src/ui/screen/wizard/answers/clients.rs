@@ -10,7 +10,10 @@ use crate::{
         firewall::{FirewallPolicy, Network},
     },
     logic::survey::firewall::Firewall,
-    ui::screen::{Context, frame::addresses, kit::field::Field},
+    ui::screen::{
+        frame::{Context, addresses},
+        kit::field::Field,
+    },
 };
 
 #[derive(Clone, Debug, Default)]

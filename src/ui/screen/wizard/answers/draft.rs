@@ -13,7 +13,7 @@ use crate::{
     cluster::MemberName,
     logic::machine_list::{Entry, SshTarget},
     ui::screen::{
-        Context, Effect, PageId,
+        frame::{Context, Effect, PageId},
         wizard::order::{self as wizard, PAGES, go_to},
     },
 };

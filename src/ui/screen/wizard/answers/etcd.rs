@@ -25,8 +25,10 @@ use crate::{
     },
     logic::{side_ports, spec::Application, steps::verify::history::AUTO_COMPACTION},
     ui::screen::{
-        Choice, Context, Destination, Dialog, Effect, Exit, Job, MenuItem, PageId,
+        frame::{Context, Destination, Dialog, Effect, Exit, PageId, dialog::choice::Choice},
         kit::field::Field,
+        model::job::Job,
+        wizard::menu_item::MenuItem,
     },
 };
 

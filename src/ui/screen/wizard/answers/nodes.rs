@@ -27,7 +27,7 @@ use crate::{
         fault_tolerance, quorum,
     },
     logic::machine_list::{EntryError, Machine, Part, SshTarget, is_neutral_name},
-    ui::screen::{Context, Destination, Effect},
+    ui::screen::frame::{Context, Destination, Effect},
 };
 
 /// The rows, and the results of trying to log in.

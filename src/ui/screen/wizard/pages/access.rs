@@ -6,10 +6,15 @@ mod view;
 use ratatui::buffer::Buffer;
 
 use crate::ui::screen::{
-    Context, Destination, Effect, Exit, KeyHint, Page, PageId,
-    frame::form::{Form, controls::Controls, focus::Focus},
-    kit::{field::Field, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
-    view::{question::Question, sidebar},
+    frame::{
+        Context, Destination, Effect, Exit, Form, Page, PageId, Question,
+        form::{controls::Controls, focus::Focus},
+        sidebar,
+    },
+    kit::{
+        field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
+        theme::Theme,
+    },
     wizard::answers::access::{self, Phase, keys, login, rows, secrets},
 };
 

@@ -11,10 +11,15 @@ use ratatui::buffer::Buffer;
 use crate::{
     runtime::fetch::search::{SearchRequest, SearchResult},
     ui::screen::{
-        Context, Effect, Exit, KeyHint, Overlay, Page,
-        frame::form::{Form, controls::Controls, focus::Focus, view::FormView},
-        kit::{field::Field, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
-        view::{question::Question, sidebar},
+        frame::{
+            Context, Effect, Exit, Form, Overlay, Page, Question,
+            form::{controls::Controls, focus::Focus, view::FormView},
+            sidebar,
+        },
+        kit::{
+            field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
+            theme::Theme,
+        },
         wizard::answers::certificates::{self, Folder, Origin, View, on_nodes},
     },
 };

@@ -8,10 +8,16 @@ use ratatui::buffer::Buffer;
 use crate::{
     cluster::{CLIENT_PORT, file::edit::list_items},
     ui::screen::{
-        Choice, Context, Destination, DialogKind, Effect, Exit, KeyHint, Page,
-        frame::form::{Form, controls::Controls, focus::Focus},
-        kit::{field::Field, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
-        view::{question::Question, sidebar},
+        frame::{
+            Context, Destination, DialogKind, Effect, Exit, Form, Page, Question,
+            dialog::choice::Choice,
+            form::{controls::Controls, focus::Focus},
+            sidebar,
+        },
+        kit::{
+            field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
+            theme::Theme,
+        },
         wizard::answers::{clients, etcd},
     },
 };

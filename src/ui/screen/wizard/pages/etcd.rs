@@ -8,15 +8,18 @@ use ratatui::buffer::Buffer;
 use crate::{
     logic::connect::profile::Profile,
     ui::screen::{
-        Choice, Context, Destination, DialogKind, Effect, Exit, KeyHint, Page, PageId,
-        frame::form::{Form, controls::Controls, focus::Focus, view::FormView},
+        frame::{
+            Context, Destination, DialogKind, Effect, Exit, Form, Page, PageId, Question,
+            dialog::choice::Choice,
+            form::{controls::Controls, focus::Focus, view::FormView},
+        },
         kit::{
+            key_hint::KeyHint,
             keymap::Command,
             layout::{MIN_WIDTH_FOR_SIDEBAR, Parts},
             row_writer::RowWriter,
             theme::Theme,
         },
-        view::question::Question,
         wizard::answers::{
             clients,
             etcd::{self, Purpose, Setting},

@@ -8,10 +8,15 @@ use crate::{
     event::words::number,
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey},
     ui::screen::{
-        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
-        frame::form::{Form, controls::Controls, focus::Focus},
-        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
-        view::{question::Question, sidebar},
+        frame::{
+            Context, Destination, Dialog, DialogKind, Effect, Exit, Form, Page, Question,
+            dialog::choice::Choice,
+            form::{controls::Controls, focus::Focus},
+            sidebar,
+        },
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
+        },
         wizard::answers::access::{self, keys, pasted_keys, rows},
     },
 };

@@ -14,11 +14,15 @@ use crate::{
     cluster::ClusterName,
     logic::machine_list::parse_machine,
     ui::screen::{
-        Context, Destination, Effect, Exit, Job, Page, PageId, StepStatus,
-        frame::form::{Form, controls::Controls, focus::Focus},
-        kit::{field::Field, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
-        model::key_hints::KeyHint,
-        view::question::Question,
+        frame::{
+            Context, Destination, Effect, Exit, Form, Page, PageId, Question, StepStatus,
+            form::{controls::Controls, focus::Focus},
+        },
+        kit::{
+            field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
+            theme::Theme,
+        },
+        model::job::Job,
     },
 };
 

@@ -10,10 +10,16 @@ use crate::{
     event::words::number,
     logic::machine_list::{self, MachineList, Part},
     ui::screen::{
-        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
-        frame::form::{Form, controls::Controls, focus::Focus},
-        kit::{field::Field, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
-        view::{question::Question, sidebar},
+        frame::{
+            Context, Destination, Dialog, DialogKind, Effect, Exit, Form, Page, Question,
+            dialog::choice::Choice,
+            form::{controls::Controls, focus::Focus},
+            sidebar,
+        },
+        kit::{
+            field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
+            theme::Theme,
+        },
         wizard::answers::nodes::{self, Row, RowId},
     },
 };

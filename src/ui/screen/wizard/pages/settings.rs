@@ -7,13 +7,15 @@ use ratatui::buffer::Buffer;
 use crate::{
     cluster::{backup::BackupPolicy, releases},
     ui::screen::{
-        Context, Destination, Effect, Exit, KeyHint, Page, PageId,
-        frame::form::{Form, controls::Controls, focus::Focus, view::FormView},
-        kit::{
-            field::Field, keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter,
-            theme::Theme,
+        frame::{
+            Context, Destination, Effect, Exit, Form, Page, PageId, Question,
+            form::{controls::Controls, focus::Focus, view::FormView},
+            sidebar,
         },
-        view::{question::Question, sidebar},
+        kit::{
+            field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel,
+            row_writer::RowWriter, theme::Theme,
+        },
         wizard::answers::{
             etcd::{self, Setting, version},
             nodes,

@@ -12,13 +12,16 @@ use crate::{
     pki::Verdict,
     runtime::practice::{self, Check},
     ui::screen::{
-        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, MenuItem, Page, PageId,
-        StepStatus,
-        frame::form::{Form, controls::Controls, focus::Focus},
-        kit::{keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme},
-        model::key_hints::KeyHint,
-        view::sidebar,
-        wizard::answers::draft::Draft,
+        frame::{
+            Context, Destination, Dialog, DialogKind, Effect, Exit, Form, Page, PageId, StepStatus,
+            dialog::choice::Choice,
+            form::{controls::Controls, focus::Focus},
+            sidebar,
+        },
+        kit::{
+            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
+        },
+        wizard::{answers::draft::Draft, menu_item::MenuItem},
     },
 };
 

@@ -6,7 +6,7 @@ use crate::{
     cluster::quorum,
     logic::run_view::cluster::{ClusterHealth, ClusterState, Member, MemberState, Role},
     ui::screen::{
-        Context,
+        frame::Context,
         kit::{panel::Panel, theme::Theme},
         run::widgets::picture,
     },

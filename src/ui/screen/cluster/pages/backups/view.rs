@@ -8,12 +8,8 @@ use crate::{
     event::words::count,
     logic::steps::backup::status::BackupEntry,
     ui::screen::{
-        Context,
         cluster::live::backups,
-        frame::{
-            form::{Form, view::FormView},
-            names,
-        },
+        frame::{Context, Form, form::view::FormView, names},
         kit::{
             panel::{Emphasis, FRAME_COLUMNS, Panel},
             row_writer::RowWriter,

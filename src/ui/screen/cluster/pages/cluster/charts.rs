@@ -8,8 +8,8 @@ use ratatui::{
 use crate::{
     base::units,
     ui::screen::{
-        Context,
         cluster::{live::vitals::Sample, widgets::facts::LABEL_WIDTH},
+        frame::Context,
         kit::{row_writer::RowWriter, text, theme::Theme},
     },
 };

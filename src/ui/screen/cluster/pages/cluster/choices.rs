@@ -5,12 +5,12 @@ use crate::{
     event::{Hint, Intent},
     logic::{findings::FixKind, run_view::cluster::ClusterHealth},
     ui::screen::{
-        Context,
         cluster::{
             edits::{selector, unlisted_members},
             fixes,
             live::{self, findings, folder},
         },
+        frame::Context,
         lab::exercise::help,
     },
 };

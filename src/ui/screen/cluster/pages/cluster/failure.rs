@@ -10,16 +10,18 @@ use crate::{
         findings::{Fix, FixKind},
         run_view::cluster::{ClusterHealth, MemberState},
     },
+    runtime::engine::RunCommand,
     ui::screen::{
-        Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, JobError,
-        ReplaySource, RunCommand,
         cluster::{
             fixes::{self, FixOffer},
             live,
         },
-        frame::form::controls::Controls,
-        kit::keymap::Command,
-        model::key_hints::KeyHint,
+        frame::{
+            Context, Destination, Dialog, DialogKind, Effect, Exit, JobError, ReplaySource,
+            form::controls::Controls,
+        },
+        kit::{key_hint::KeyHint, keymap::Command},
+        model::job::{Artifact, Job},
         run::problems::{Problem, problems},
     },
 };

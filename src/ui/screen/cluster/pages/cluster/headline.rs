@@ -10,8 +10,8 @@ use crate::{
         status::{Health, healthy_sentences},
     },
     ui::screen::{
-        Context,
         cluster::live::{self, findings},
+        frame::Context,
         kit::{text, theme::Theme},
         run::verification::{VerificationLevel, verification_level},
     },

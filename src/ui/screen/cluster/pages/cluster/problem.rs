@@ -10,17 +10,14 @@ use crate::{
     event::Finding,
     logic::findings::{Diagnosis, FindingId, Fix, FixKind, Tag},
     ui::screen::{
-        Context,
         cluster::{
             fixes::{self, FixOffer},
-            live::{
-                self,
-                findings::{self, DiagnosedFinding},
-                folder, repair_options,
-            },
+            live::{self, findings, folder, repair_options},
         },
+        frame::Context,
         kit::{text, theme::Theme},
         lab::exercise,
+        run::findings::DiagnosedFinding,
     },
 };
 

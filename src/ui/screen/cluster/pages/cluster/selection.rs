@@ -1,14 +1,16 @@
 //! Selects a row of the member table, for that member's log, shell or replacement.
 
-use super::{Cluster, ClusterControl, shows_failure};
+use super::{Cluster, ClusterControl};
 use crate::{
     logic::steps::Operation,
     ui::screen::{
-        Context, Effect, Overlay,
-        cluster::{fixes, live, operations},
-        frame::form::controls::Controls,
-        kit::keymap::Command,
-        model::key_hints::KeyHint,
+        cluster::{
+            fixes,
+            live::{self, health::shows_failure},
+            operations,
+        },
+        frame::{Context, Effect, Overlay, form::controls::Controls},
+        kit::{key_hint::KeyHint, keymap::Command},
     },
 };
 

@@ -17,25 +17,22 @@ use crate::{
         connect::Client, findings::FindingId, run_view::cluster::ClusterHealth, spec::Application,
     },
     ui::screen::{
-        Context,
         cluster::{
-            live::{
-                self,
-                findings::{self, DiagnosedFinding},
-                folder, repair_options,
-            },
+            live::{self, findings, folder, repair_options},
             widgets::facts,
         },
-        frame::warnings,
+        frame::{Context, sidebar, warnings},
         kit::{
             layout::{split_right, split_top},
             panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS, Panel},
             row_writer::RowWriter,
-            text,
+            text::{self, cells},
             theme::Theme,
         },
-        run::widgets::{cluster_panel, history, member_table},
-        view::{header::cells, sidebar},
+        run::{
+            findings::DiagnosedFinding,
+            widgets::{cluster_panel, history, member_table},
+        },
     },
 };
 

@@ -4,8 +4,8 @@ use ratatui::text::Span;
 
 use super::charts::{self, Chart};
 use crate::ui::screen::{
-    Context,
     cluster::widgets::facts,
+    frame::Context,
     kit::{panel::Panel, row_writer::RowWriter, theme::Theme},
     run::widgets::{history, member_table},
 };

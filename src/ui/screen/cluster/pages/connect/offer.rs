@@ -6,7 +6,10 @@ use crate::{
         side_ports::{METRICS_PORT, metrics_port},
         spec::{Application, Spec},
     },
-    ui::screen::{Context, cluster::edits::EditKind, frame::addresses},
+    ui::screen::{
+        cluster::edits::EditKind,
+        frame::{Context, addresses},
+    },
 };
 
 pub(super) struct Offer {

@@ -4,6 +4,7 @@ use ratatui::text::{Line, Span};
 
 use super::{Connect, Control};
 use crate::{
+    event::words::capitalize,
     logic::{
         connect::{
             Client, Expiry,
@@ -15,13 +16,12 @@ use crate::{
     },
     pki::inspect::SOON,
     ui::screen::{
-        Context,
         cluster::live::applications,
-        frame::form::view::FormView,
+        frame::{Context, form::view::FormView},
         kit::{
             panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
             row_writer::RowWriter,
-            text::{self, capitalize},
+            text,
             theme::Theme,
         },
     },

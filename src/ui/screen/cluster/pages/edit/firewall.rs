@@ -18,7 +18,7 @@ use crate::{
         side_ports::{METRICS_FLAG, METRICS_PORT, metrics_port, metrics_urls},
         spec::Spec,
     },
-    ui::screen::{Context, frame::addresses},
+    ui::screen::frame::{Context, addresses},
 };
 
 #[derive(Clone, Copy, PartialEq, Eq)]

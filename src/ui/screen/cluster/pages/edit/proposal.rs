@@ -17,8 +17,8 @@ use crate::{
     event::words::capitalize,
     logic::{machine_list::Machine, spec::Spec, steps::Request},
     ui::screen::{
-        Context,
         cluster::edits::{EditKind, selector, unlisted_members},
+        frame::Context,
     },
 };
 

@@ -13,9 +13,8 @@ use crate::{
     app::edits::EditJob,
     cluster::url_login,
     ui::screen::{
-        Context,
         cluster::edits::EditKind,
-        frame::form::view::FormView,
+        frame::{Context, form::view::FormView},
         kit::{
             panel::{FRAME_COLUMNS, Panel},
             row_writer::RowWriter,

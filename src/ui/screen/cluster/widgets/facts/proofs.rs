@@ -8,7 +8,7 @@ use crate::{
     event::Intent,
     logic::run_view::cluster::{ClusterHealth, ClusterState},
     ui::screen::{
-        Context,
+        frame::Context,
         kit::{text, theme::Theme},
     },
 };

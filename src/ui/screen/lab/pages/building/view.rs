@@ -6,8 +6,7 @@ use super::{Building, describe_quorum};
 use crate::{
     base::units::estimate,
     ui::screen::{
-        Context,
-        frame::mouse::Target,
+        frame::{Context, mouse::Target},
         kit::{
             keymap::Command,
             layout::{split_left, split_right},

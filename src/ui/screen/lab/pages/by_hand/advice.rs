@@ -22,7 +22,7 @@ use crate::{
         },
     },
     ui::screen::{
-        Context,
+        frame::Context,
         kit::{text, theme::Theme},
     },
 };

@@ -19,7 +19,7 @@ use crate::{
         training::{checklist::checklist_item, feedback::Feedback},
     },
     ui::screen::{
-        Context,
+        frame::Context,
         kit::{text, theme::Theme},
     },
 };

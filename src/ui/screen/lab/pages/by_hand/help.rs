@@ -5,7 +5,11 @@ use super::{ByHand, record};
 use crate::{
     event::{Hint, Step},
     logic::record::Detail,
-    ui::screen::{Context, Effect, RunCommand, run::hand_over::HandOver},
+    runtime::engine::RunCommand,
+    ui::screen::{
+        frame::{Context, Effect},
+        run::hand_over::HandOver,
+    },
 };
 
 /// The label of the key that gives this help.

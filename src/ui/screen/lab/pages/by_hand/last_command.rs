@@ -15,7 +15,11 @@ use crate::{
         },
         training::handout,
     },
-    ui::screen::{Context, Effect, RunCommand, lab::repair_shell},
+    runtime::engine::RunCommand,
+    ui::screen::{
+        frame::{Context, Effect},
+        lab::repair_shell,
+    },
 };
 
 impl ByHand {

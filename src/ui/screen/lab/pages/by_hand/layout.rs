@@ -6,14 +6,14 @@ use super::{ByHand, view};
 use crate::{
     event::Step,
     ui::screen::{
-        Context, Page,
+        frame::{Context, Page},
         kit::{
             layout::{Extras, MIN_WIDTH_FOR_SIDEBAR, Parts, split_right, split_top},
             panel::{FRAME_ROWS, Panel},
+            text::cells,
             theme::Theme,
         },
         run::widgets::step_panels,
-        view::header::cells,
     },
 };
 

@@ -4,22 +4,23 @@ use ratatui::{buffer::Buffer, layout::Rect};
 
 use super::{ByHand, help};
 use crate::{
-    event::{Hint, Step},
+    event::{Hint, Step, words::capitalize},
     ui::screen::{
-        Context, Effect, Overlay,
-        frame::form::{Form, controls::Controls, focus::Focus, view::FormView},
+        frame::{
+            Context, Effect, Form, Overlay,
+            form::{controls::Controls, focus::Focus, view::FormView},
+        },
         kit::{
+            key_hint::KeyHint,
             keymap::{Command, member_keys},
             layout::split_bottom,
             panel::FRAME_ROWS,
             row_writer::RowWriter,
-            text,
+            text::cells,
             theme::Theme,
         },
         lab::predictions,
-        model::key_hints::KeyHint,
         run::hand_over::{self, HandOver},
-        view::header::cells,
     },
 };
 
@@ -77,7 +78,7 @@ impl ByHand {
         if let Some(hint @ (Hint::Hint | Hint::Line)) = self.next_hint(cx)
             && (self.open_task(cx).is_some() || self.tasks(cx).is_empty())
         {
-            entries.push((MenuEntry::Hint, text::capitalize(help::label(hint))));
+            entries.push((MenuEntry::Hint, capitalize(help::label(hint))));
         }
         entries.push((MenuEntry::Lesson, "Explain this step".to_owned()));
 

@@ -13,16 +13,14 @@ use crate::{
     event::Step,
     logic::run_view::{credits::Credit, node_steps::StepState},
     ui::screen::{
-        Context,
-        frame::{mouse::Target, names},
+        frame::{Context, mouse::Target, names},
         kit::{
             layout::{split_left, split_right, split_top},
             panel::Panel,
             row_writer::RowWriter,
-            text,
+            text::{self, cells},
             theme::Theme,
         },
-        view::header::cells,
     },
 };
 

@@ -7,9 +7,8 @@ use crate::{
     cluster::Secret,
     logic::record::{Detail, shell::ShellPurpose},
     ui::screen::{
-        Context, Effect,
-        kit::{keymap::Command, text},
-        model::key_hints::KeyHint,
+        frame::{Context, Effect},
+        kit::{key_hint::KeyHint, keymap::Command, text},
     },
 };
 

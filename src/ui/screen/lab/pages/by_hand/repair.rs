@@ -6,8 +6,8 @@ use super::ByHand;
 use crate::{
     base::shell_rows,
     ui::screen::{
-        Context,
         cluster::live::{self, findings},
+        frame::Context,
         kit::{row_writer::RowWriter, text, theme::Theme},
         lab::{exercise::help, repair_shell},
     },

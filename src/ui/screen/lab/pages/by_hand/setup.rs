@@ -1,11 +1,15 @@
 //! A setup by hand. Each node keeps its shell, and the checklist follows the selected node.
 
-use super::{ByHand, PageId, record};
+use super::{ByHand, record};
 use crate::{
     cluster::MemberName,
     event::Step,
     logic::{record::Detail, run_view::node_steps::StepState},
-    ui::screen::{Context, Effect, RunCommand, StepStatus, run::hand_over},
+    runtime::engine::RunCommand,
+    ui::screen::{
+        frame::{Context, Effect, PageId, StepStatus},
+        run::hand_over,
+    },
 };
 
 impl ByHand {

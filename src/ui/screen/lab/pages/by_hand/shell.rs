@@ -5,7 +5,7 @@ use std::time::Duration;
 use crossterm::event::{KeyCode, KeyEvent};
 
 use super::{
-    ByHand, Emulator, PageId,
+    ByHand, Emulator,
     emulator::InputState,
     encoding::{encode_key, encode_paste, split_here_document},
     recording::SudoPassword,
@@ -14,8 +14,11 @@ use crate::{
     cluster::{MemberName, Secret},
     event::state::Link,
     logic::findings::shell::ShellMistake,
-    runtime::ssh::shell::ShellAccount,
-    ui::screen::{Context, Effect, RunCommand, kit::keymap::Command},
+    runtime::{engine::RunCommand, ssh::shell::ShellAccount},
+    ui::screen::{
+        frame::{Context, Effect, PageId},
+        kit::keymap::Command,
+    },
 };
 
 /// An editor is resized only after this pause in its output. While nano is busy, it misses the signal

@@ -10,7 +10,7 @@ use crate::{
     event::Step,
     logic::{record::prediction::AskedQuestion, run_view::predictions::Prediction},
     ui::screen::{
-        Context,
+        frame::Context,
         kit::{text, theme::Theme},
         lab::predictions::{self, view as prediction},
         run::widgets::lesson,

@@ -11,8 +11,7 @@ use crate::{
     event::Hint,
     logic::training::{exercise::Exercise, lesson::Block},
     ui::screen::{
-        Context, StepStatus,
-        frame::prose,
+        frame::{Context, StepStatus, prose},
         kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
         lab::{
             exercise::{exam, help},

@@ -21,19 +21,17 @@ use crate::{
         },
     },
     ui::screen::{
-        Context, Page,
-        frame::{mouse::Target, prose},
+        frame::{Context, Page, mouse::Target, prose},
         kit::{
             keymap::Command,
             layout::Parts,
             panel::{FRAME_ROWS, Panel},
             row_writer::RowWriter,
-            text,
+            text::{self, cells},
             theme::Theme,
         },
         lab::repair_shell,
         run::widgets::lesson,
-        view::header::cells,
     },
 };
 

@@ -13,26 +13,24 @@ use crate::{
         Step,
         drill::{DrillState, Pulse},
         state::NodeState,
-        words::{count, number},
+        words::{capitalize, count, number},
     },
     logic::run_view::cluster::{Member, MemberState, Role},
     ui::screen::{
-        Context,
         cluster::{
             live::{self, leader},
             widgets::journal,
         },
-        frame::names,
+        frame::{Context, names},
         kit::{
             layout::{split_right, split_top},
             panel::{FRAME_ROWS, Panel},
             row_writer::RowWriter,
-            text,
+            text::{self, cells},
             theme::Theme,
         },
         lab::predictions,
         run::widgets::{cluster_panel, history, progress},
-        view::header::cells,
     },
 };
 
@@ -133,7 +131,7 @@ fn describe_risk(cx: &Context) -> Option<String> {
         return Some("Others are out too: the quorum is at risk".to_owned());
     }
     let risk = if stopped <= tolerance { "safe" } else { "no quorum" };
-    let tolerance = text::capitalize(&number(tolerance));
+    let tolerance = capitalize(&number(tolerance));
     (stopped > 0 && !predictions::awaits_answer(cx, Step::Drill))
         .then(|| format!("{tolerance} can fail and you {verb} {}: {risk}", number(stopped)))
 }

@@ -6,7 +6,7 @@ use crate::{
     event::Step,
     logic::training::{course::Course, exercise::Exercise},
     runtime::history::exercises::ExerciseRecord,
-    ui::screen::{Context, cluster::live::Attempt, lab::exercise},
+    ui::screen::{cluster::live::Attempt, frame::Context, lab::exercise},
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -11,7 +11,8 @@ use crate::{
         record::prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
         training::drill::{StopPermission, may_stop},
     },
-    ui::screen::{Context, Effect, RunCommand},
+    runtime::engine::RunCommand,
+    ui::screen::frame::{Context, Effect},
 };
 
 /// As many open questions as the course still requires, in the order in which to answer them.

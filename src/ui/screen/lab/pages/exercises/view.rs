@@ -13,8 +13,7 @@ use crate::{
     logic::{run_view::credits::Credit, training::lesson::Block},
     runtime::history::exercises::ExerciseRecord,
     ui::screen::{
-        Context,
-        frame::{mouse::Target, prose},
+        frame::{Context, mouse::Target, prose},
         kit::{
             panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
             row_writer::RowWriter,

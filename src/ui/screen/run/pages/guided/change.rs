@@ -14,7 +14,7 @@ use crate::{
         training::lesson::for_change,
     },
     ui::screen::{
-        Context,
+        frame::Context,
         kit::{
             layout::{split_bottom, split_right, split_top},
             panel::Panel,

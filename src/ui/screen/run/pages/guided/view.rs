@@ -10,8 +10,7 @@ use super::{Guided, GuidedChoice, first_node_done};
 use crate::{
     event::{Step, words::number},
     ui::screen::{
-        Context,
-        frame::names,
+        frame::{Context, names},
         kit::{
             layout::{split_right, split_top},
             row_writer::RowWriter,

@@ -15,8 +15,7 @@ use crate::{
     },
     logic::findings::FindingId,
     ui::screen::{
-        Context,
-        frame::warnings,
+        frame::{Context, warnings},
         kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
     },
 };

@@ -13,8 +13,7 @@ use crate::{
         side_ports,
     },
     ui::screen::{
-        Context,
-        cluster::live::backups,
+        frame::Context,
         run::{kubernetes, widgets::diffs},
     },
 };
@@ -44,7 +43,7 @@ pub(super) fn changes(cx: &Context) -> Vec<Row> {
         ("Start", describe_start(cx)),
         ("Verify", "write through one member, read through another".to_owned()),
     ]);
-    if let Some(BackupPolicy { schedule, keep, dir, .. }) = backups::policy(cx) {
+    if let Some(BackupPolicy { schedule, keep, dir, .. }) = cx.backup_policy() {
         let stay = if *keep == 1 { "stays" } else { "stay" };
         let keep = usize::try_from(*keep).map_or_else(|_| keep.to_string(), number);
         rows.push(("Backups", format!("{schedule}; the last {keep} {stay} in {dir}")));

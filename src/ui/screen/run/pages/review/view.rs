@@ -5,7 +5,11 @@ use ratatui::text::{Line, Span};
 use super::{Review, preflight_warnings, setup, steps};
 use crate::{
     cluster::MemberName,
-    event::{Step, state::NodeState, words::number},
+    event::{
+        Step,
+        state::NodeState,
+        words::{capitalize, number},
+    },
     logic::{
         findings::FindingId,
         machine_kind::MachineKind,
@@ -14,8 +18,7 @@ use crate::{
         steps::OperationKind,
     },
     ui::screen::{
-        Context,
-        frame::{names, warnings},
+        frame::{Context, names, warnings},
         kit::{
             panel::{FRAME_ROWS, Panel},
             row_writer::RowWriter,
@@ -62,7 +65,7 @@ pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWr
 fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let machines = match cx.run.nodes.len() {
         1 => "One machine becomes".to_owned(),
-        total => format!("{} machines become", text::capitalize(&number(total))),
+        total => format!("{} machines become", capitalize(&number(total))),
     };
     let title = format!("{machines} a cluster, in {} steps", number(Step::BOOTSTRAP.len()));
     let mut writer = Panel::new(title).active(true).fill(theme, writer, 0);

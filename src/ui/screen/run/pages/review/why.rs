@@ -2,8 +2,7 @@
 
 use super::{Review, ReviewAction, setup};
 use crate::ui::screen::{
-    Context, Overlay,
-    frame::warnings,
+    frame::{Context, Overlay, warnings},
     run::{kubernetes, problems::unchecked_nodes},
 };
 

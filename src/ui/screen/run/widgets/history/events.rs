@@ -10,8 +10,7 @@ use crate::{
         history::{History, Transition},
     },
     ui::screen::{
-        Context,
-        frame::names,
+        frame::{Context, names},
         kit::{text, theme::Theme},
         run::widgets::picture,
     },

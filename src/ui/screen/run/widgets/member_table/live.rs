@@ -12,16 +12,15 @@ use crate::{
     event::{observation::KnownMember, table::predicted},
     logic::run_view::cluster::{Member, MemberState, Role},
     ui::screen::{
-        Context, PageId,
         cluster::live,
-        frame::{mouse::Target, names},
+        frame::{Context, PageId, mouse::Target, names},
         kit::{
             panel::{FRAME_ROWS, Panel},
             row_writer::RowWriter,
+            text::cells,
             theme::Theme,
         },
         run::widgets::picture,
-        view::header::cells,
     },
 };
 

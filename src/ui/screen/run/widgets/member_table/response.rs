@@ -5,8 +5,8 @@ use ratatui::text::{Line, Span};
 use crate::{
     base::units,
     ui::screen::{
-        Context,
         cluster::live,
+        frame::Context,
         kit::{text, theme::Theme},
     },
 };

@@ -15,7 +15,7 @@ use crate::{
         script::{layout::ENV_FILE, task_name},
     },
     ui::screen::{
-        Context,
+        frame::Context,
         kit::{text, theme::Theme},
         run::widgets::task_words,
     },

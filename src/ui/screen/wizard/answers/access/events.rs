@@ -1,11 +1,15 @@
 //! Handles login results, host keys and prompts. The first two can arrive before the Access step.
 
-use super::{HostKeyState, is_open, keys, login, retry, rows};
+use super::{
+    is_open,
+    keys::{self, HostKeyState},
+    login, retry, rows,
+};
 use crate::{
     cluster::Address,
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt, Reply},
     ui::screen::{
-        Context, Effect,
+        frame::{Context, Effect},
         wizard::answers::{etcd::version, nodes::LoginResult},
     },
 };

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Reply},
-    ui::screen::{Context, Effect},
+    ui::screen::frame::{Context, Effect},
 };
 
 /// A host key, and what the user has decided about it.

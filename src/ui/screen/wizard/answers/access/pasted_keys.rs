@@ -6,7 +6,7 @@ use ssh_key::PublicKey;
 use super::keys::{self, unconfirmed_count};
 use crate::{
     runtime::ssh::host_keys,
-    ui::screen::{Context, Effect},
+    ui::screen::frame::{Context, Effect},
 };
 
 /// The length of a SHA-256 hash in base64 without padding.

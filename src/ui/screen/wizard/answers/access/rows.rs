@@ -9,7 +9,7 @@ use crate::{
     cluster::Address,
     runtime::ssh::prompt::PresentedHostKey,
     ui::screen::{
-        Context,
+        frame::Context,
         wizard::answers::nodes::{LoginResult, LoginStage},
     },
 };

@@ -10,7 +10,10 @@ use super::{Phase, keys, rows};
 use crate::{
     cluster::Secret,
     runtime::ssh::prompt::{Prompt, Reply},
-    ui::screen::{Context, Effect, kit::field::Field},
+    ui::screen::{
+        frame::{Context, Effect},
+        kit::field::Field,
+    },
 };
 
 #[derive(Clone, Debug)]
@@ -193,7 +196,7 @@ impl Secrets {
 }
 
 fn take_secret(field: &mut Field) -> Secret {
-    let secret = field.to_secret();
+    let secret = Secret::from(field.untrimmed().to_owned());
     field.set("");
     secret
 }

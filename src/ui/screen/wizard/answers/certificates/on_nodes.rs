@@ -9,7 +9,8 @@ use crate::{
         search::{SearchRequest, SearchResult},
     },
     ui::screen::{
-        Context, Destination, Effect, Job, JobError, PageId,
+        frame::{Context, Destination, Effect, JobError, PageId},
+        model::job::Job,
         wizard::answers::{access, etcd::purpose, nodes::LoginResult},
     },
 };

@@ -15,7 +15,7 @@ use crate::{
         survey::{Facts, facts::Data},
     },
     ui::screen::{
-        Context,
+        frame::Context,
         wizard::answers::nodes::{self, LoginResult},
     },
 };

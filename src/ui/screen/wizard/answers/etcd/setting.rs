@@ -9,7 +9,7 @@ use crate::{
         backup::{BackupPolicy, check_schedule},
         file::etcd::{is_absolute_path, unsafe_path_char},
     },
-    ui::screen::Context,
+    ui::screen::frame::Context,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

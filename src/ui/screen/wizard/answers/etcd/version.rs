@@ -3,7 +3,7 @@
 use super::{Setting, State, machines};
 use crate::{
     cluster::{self, Etcd, EtcdVersion, etcd::Source, kubeadm, url_login},
-    ui::screen::{Context, PageId},
+    ui::screen::frame::{Context, PageId},
 };
 
 /// The version that stands for the distribution's package.

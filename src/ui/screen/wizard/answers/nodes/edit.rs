@@ -1,6 +1,6 @@
 //! Changes the rows. Errors are sentences, and leave the rows as they were.
 
-use super::{LoginResult, Lookup, Row, RowId, SavedRow, State};
+use super::{LoginResult, Row, RowId, SavedRow, State, row::Lookup};
 use crate::{
     cluster::Address,
     event::words::count,

@@ -2,12 +2,15 @@
 
 use std::net::IpAddr;
 
-use super::{Lookup, Row, RowId, State};
+use super::{Row, RowId, State, row::Lookup};
 use crate::{
     cluster::{Address, Cluster, Login, Member, TlsPaths, file::DATA_DIR},
     logic::{machine_list::Machine, survey::Facts},
     runtime::ssh::connect::{AuthMethod, RootAccess},
-    ui::screen::{Context, Effect, Job, LoginRequest, PageId},
+    ui::screen::{
+        frame::{Context, Effect, PageId},
+        model::job::{Job, LoginRequest},
+    },
 };
 
 /// How ssh reaches a host, according to the user's own configuration.

@@ -8,7 +8,7 @@ use super::{LoginResult, Row, RowId, State};
 use crate::{
     cluster::{Address, ClusterName, MemberName},
     logic::machine_list::{is_neutral_name, member_name, neutral_name},
-    ui::screen::Context,
+    ui::screen::frame::Context,
 };
 
 impl State {

@@ -5,7 +5,7 @@ use crate::{
     event::words::all,
     runtime::ssh::{prompt::Prompt, ssh_config::UserSource},
     ui::screen::{
-        Context,
+        frame::Context,
         wizard::answers::{
             access::{Row, host_label, login, rows},
             nodes::{LoginResult, LoginStage},

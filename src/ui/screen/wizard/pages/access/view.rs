@@ -10,8 +10,7 @@ use crate::{
         prompt::Prompt,
     },
     ui::screen::{
-        Context,
-        frame::form::view::FormView,
+        frame::{Context, form::view::FormView},
         kit::{field::Field, panel::Panel, row_writer::RowWriter, text, theme::Theme},
         wizard::{
             answers::{

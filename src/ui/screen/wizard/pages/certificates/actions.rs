@@ -5,8 +5,9 @@ use crate::{
     pki::Verdict,
     runtime::fetch::offer::Offer,
     ui::screen::{
-        Context, Destination, Effect, Job,
+        frame::{Context, Destination, Effect},
         kit::field::Field,
+        model::job::Job,
         wizard::answers::{
             certificates::{self, Folder, Origin, View, folder_contents, on_nodes},
             etcd,

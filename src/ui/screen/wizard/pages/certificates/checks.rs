@@ -9,10 +9,12 @@ use crate::{
     app::certificates::sorting::FolderContents,
     pki::{Requirement, Verdict, sort::Column},
     ui::screen::{
-        Context, Overlay,
-        frame::names,
-        kit::{row_writer::RowWriter, text, theme::Theme},
-        view::header::cells,
+        frame::{Context, Overlay, names},
+        kit::{
+            row_writer::RowWriter,
+            text::{self, cells},
+            theme::Theme,
+        },
         wizard::answers::certificates::{CHECKS, Folder, count_problems},
     },
 };

@@ -5,9 +5,13 @@ use crate::{
     app::certificates::sorting::FolderContents,
     event::words::number,
     ui::screen::{
-        Context, KeyHint,
-        frame::form::{controls::Controls, view::FormView},
-        kit::{keymap::Command, panel::Panel, row_writer::RowWriter, theme::Theme},
+        frame::{
+            Context,
+            form::{controls::Controls, view::FormView},
+        },
+        kit::{
+            key_hint::KeyHint, keymap::Command, panel::Panel, row_writer::RowWriter, theme::Theme,
+        },
         wizard::answers::certificates::{
             CHECKS, Folder, count_problems, folder_contents, on_nodes,
         },

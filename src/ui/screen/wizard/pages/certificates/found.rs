@@ -4,10 +4,8 @@ use super::Item;
 use crate::{
     runtime::fetch::offer::Offer,
     ui::screen::{
-        KeyHint,
-        frame::form::controls::Controls,
-        kit::{keymap::Command, row_writer::RowWriter, theme::Theme},
-        view::question::Question,
+        frame::{Question, form::controls::Controls},
+        kit::{key_hint::KeyHint, keymap::Command, row_writer::RowWriter, theme::Theme},
         wizard::{
             answers::certificates::{self, Origin, on_nodes::State},
             widgets::offer,

@@ -2,9 +2,7 @@
 
 use super::Item;
 use crate::ui::screen::{
-    Context,
-    frame::form::controls::Controls,
-    view::question::Question,
+    frame::{Context, Question, form::controls::Controls},
     wizard::answers::certificates::{Origin, State, on_nodes},
 };
 

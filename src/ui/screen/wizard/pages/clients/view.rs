@@ -4,8 +4,7 @@ use super::{Clients, Item};
 use crate::{
     cluster::{CLIENT_PORT, PEER_PORT},
     ui::screen::{
-        Context,
-        frame::{addresses, form::view::FormView},
+        frame::{Context, addresses, form::view::FormView},
         kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
         wizard::answers::clients,
     },

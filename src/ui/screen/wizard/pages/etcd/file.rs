@@ -3,8 +3,7 @@
 use crate::{
     logic::spec::Spec,
     ui::screen::{
-        Context,
-        frame::cluster_file,
+        frame::{Context, cluster_file},
         kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
         wizard::answers::{clients, etcd},
     },

@@ -6,8 +6,7 @@ use crate::{
     cluster::{etcd::Source, kubeadm, url_login},
     logic::{connect::profile::Profile, training::lesson::Block},
     ui::screen::{
-        Context, Overlay,
-        frame::{names, prose, warnings},
+        frame::{Context, Overlay, names, prose, warnings},
         kit::{
             panel::{FRAME_ROWS, Panel},
             row_writer::RowWriter,

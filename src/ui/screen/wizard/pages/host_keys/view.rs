@@ -9,7 +9,7 @@ use crate::{
         prompt::{HostKeyStatus, PresentedHostKey},
     },
     ui::screen::{
-        Context,
+        frame::Context,
         kit::{row_writer::RowWriter, theme::Theme},
         wizard::{
             answers::{

@@ -6,7 +6,10 @@ use crate::{
     app::importing::{FoundCluster, SavedCluster},
     cluster::ClusterName,
     logic::findings::Diagnosis,
-    ui::screen::{Context, Effect, Exit, JobError, MenuItem, PageId},
+    ui::screen::{
+        frame::{Context, Effect, Exit, JobError, PageId},
+        wizard::menu_item::MenuItem,
+    },
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]

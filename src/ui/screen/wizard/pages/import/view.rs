@@ -2,10 +2,8 @@
 
 use super::{Control, Import, Stage};
 use crate::ui::screen::{
-    Context, Overlay,
-    frame::form::{Form, view::FormView},
+    frame::{Context, Form, Overlay, form::view::FormView, sidebar},
     kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
-    view::sidebar,
 };
 
 /// Each kind of cluster, and what quorate can do with it.

@@ -8,8 +8,7 @@ use crate::{
     event::words::count,
     logic::machine_list::Part,
     ui::screen::{
-        Context,
-        frame::form::view::FormView,
+        frame::{Context, form::view::FormView},
         kit::{
             field::Field,
             panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},

@@ -5,7 +5,7 @@ use itertools::Itertools;
 use crate::{
     event::words::count,
     ui::screen::{
-        Context,
+        frame::Context,
         wizard::answers::nodes::{LoginResult, LoginStage, Row, State, describe_tolerance},
     },
 };

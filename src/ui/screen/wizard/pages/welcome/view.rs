@@ -15,18 +15,16 @@ use crate::{
     pki::Verdict,
     runtime::practice::Check,
     ui::screen::{
-        Context, MenuItem,
-        cluster::operations::practice_command,
-        frame::form::view::FormView,
+        frame::{Context, form::view::FormView},
         kit::{
             layout::split_left,
             panel::{FRAME_ROWS, Panel},
             row_writer::RowWriter,
-            text,
+            text::{self, cells},
             theme::Theme,
         },
-        view::header::cells,
-        wizard::order as wizard,
+        run::command_line::practice_command,
+        wizard::{menu_item::MenuItem, order as wizard},
     },
 };
 

@@ -8,20 +8,22 @@ use crate::{
     event::Intent,
     logic::findings::{FindingId, Fix},
     ui::screen::{
-        Context,
         cluster::{
-            fixes, live, operations,
+            fixes, live,
             pages::cluster::{Cluster, headline as cluster_headline},
             widgets::cluster_overview,
         },
-        frame::form::{Form, view::FormView},
+        frame::{Context, Form, form::view::FormView},
         kit::{
             panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS, Panel},
             row_writer::RowWriter,
             text,
             theme::Theme,
         },
-        run::problems::{Problem, describe_changes, headline, problems},
+        run::{
+            command_line,
+            problems::{Problem, describe_changes, headline, problems},
+        },
     },
 };
 
@@ -189,7 +191,7 @@ fn describe_leaving(cx: &Context) -> String {
     } else if cx.run.has_intent(Intent::Check) {
         "Safe to leave? Yes. This was only a check.".to_owned()
     } else {
-        format!("Safe to leave? Yes. `{}` continues from here.", operations::command(cx))
+        format!("Safe to leave? Yes. `{}` continues from here.", command_line::to_continue(cx))
     }
 }
 
