@@ -32,7 +32,7 @@ use crate::{
         },
         plain::summary,
         screen::{
-            Capabilities, Context,
+            Capabilities, Context, Model,
             cluster::pages::cluster::{choices, failure::FailurePanel},
         },
     },
@@ -112,7 +112,7 @@ fn engine_runs() -> Vec<Vec<Record>> {
 /// The exit code, the headline, the fixes and the actions on offer.
 fn decisions(log: &[Record]) -> String {
     let capabilities = Capabilities { renew: true, ..Capabilities::for_intent(Intent::Up) };
-    let mut cx = Context { capabilities, ..Context::default() };
+    let mut cx = Model::from(Context { capabilities, ..Context::default() });
     for record in log {
         cx.run.apply(record);
     }
@@ -121,11 +121,11 @@ fn decisions(log: &[Record]) -> String {
         cx.run.diagnoses().into_iter().map(|found| (found.key, found.node)).collect();
     keys.sort();
     let headline = summary::check_verdict(&cx.run, ended);
-    let (actions, fixes) = (FailurePanel::default().actions(&cx), cx.run.fixes());
+    let (actions, fixes) = (FailurePanel::default().actions(&cx, &cx.live), cx.run.fixes());
     format!(
         "{:?} {headline} {keys:?} {fixes:?} {actions:?} {:?}\n",
         Exit::from(ended),
-        choices(&cx)
+        choices(&cx, &cx.live)
     )
 }
 

@@ -97,6 +97,8 @@ pub struct RunView {
     pub slowest_disk: Option<(u64, MemberName)>,
     /// The latest poll, and when it arrived, in milliseconds since the run began.
     pub status: Option<(u64, Status)>,
+    /// The latest poll that any member has answered. A log does not have it.
+    pub last_answered: Option<(u64, Status)>,
     /// The members' data was compared for the verdict, and is the same. Older logs do not tell.
     pub has_proved_data_equal: bool,
     /// A poll has found the cluster unhealthy.

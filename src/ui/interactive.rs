@@ -46,8 +46,8 @@ use crate::{
     },
     ui::{
         screen::{
-            self, Capabilities, Context, Model, OpenedFrom, PageId, PlanOrigin, RunMode,
-            cluster::live,
+            self, Capabilities, Computer, Context, Model, OpenedFrom, PageId, PlanOrigin,
+            RunInputs, RunMode, lab::LabState,
         },
         terminal,
     },
@@ -203,7 +203,7 @@ fn confirm_disposable(terminal: &mut terminal::Session, loaded: &LoadedCluster) 
     }
     let model = Model::from(Context {
         page: PageId::Disposable,
-        spec: Some(loaded.spec.clone()),
+        inputs: Arc::new(RunInputs { spec: Some(loaded.spec.clone()), ..RunInputs::default() }),
         appearance: terminal::detect_appearance(|name| std::env::var(name).ok()),
         ..Context::default()
     });
@@ -233,9 +233,10 @@ fn run_once(
     let earlier_runs =
         if continues_lab { earlier_lab_runs(&config, claim.log_path()) } else { Vec::new() };
     let course = config.lab.as_ref().map(|lab| lab.course).unwrap_or_default();
-    let live = live::State::after(course, &earlier_runs);
+    let mut student = LabState::after(course, &earlier_runs);
+    student.opens_drill = opens_drill;
     if let Some(lab) = &mut config.lab {
-        lab.begun_by_hand = live.earlier.unfinished_nodes().into_iter().cloned().collect();
+        lab.begun_by_hand = student.earlier.unfinished_nodes().into_iter().cloned().collect();
     }
 
     let (prompter, questions) = terminal::prompter();
@@ -267,20 +268,24 @@ fn run_once(
 
     let renew = can_renew(loaded, now);
     let mut model = Model::from(Context {
-        signer,
-        opens_drill,
-        is_approved,
-        is_unattended,
         mode,
-        request,
-        course,
-        live,
+        inputs: Arc::new(RunInputs {
+            request,
+            is_approved,
+            spec: Some(loaded.spec.clone()),
+            used_for: loaded.used_for,
+            signer,
+            course,
+        }),
         capabilities: Capabilities { renew, back, ..Capabilities::for_intent(intent) },
         ..cluster_context(loaded, now)
     });
+    model.lab = student;
+    model.is_unattended = is_unattended;
     model.run.earlier = session.last_seen.cloned();
     model.run.history.clone_from(session.history);
     model.inherit(session.plan_origin);
+    model.sync();
 
     let backend = terminal::RunBackend {
         events,
@@ -319,17 +324,17 @@ fn can_renew(loaded: &LoadedCluster, now: Timestamp) -> bool {
         || new_ca::is_needed(loaded)
 }
 
-/// The part of the screen's context that depends on the cluster and this computer, not on the run.
+/// The part of the screen's context that depends on this computer, not on the run.
 fn cluster_context(loaded: &LoadedCluster, now: Timestamp) -> Context {
     let zone = jiff::tz::TimeZone::system();
     Context {
-        spec: Some(loaded.spec.clone()),
-        used_for: loaded.used_for,
-        home: Some(ssh_config::home()),
-        practice_dir: loaded.custom_practice_dir(),
-        is_rootless: network(loaded) != Network::Host,
+        computer: Arc::new(Computer {
+            home: Some(ssh_config::home()),
+            offset: Some(zone.to_offset(now)),
+            practice_dir: loaded.custom_practice_dir(),
+            is_rootless: network(loaded) != Network::Host,
+        }),
         appearance: terminal::detect_appearance(|name| std::env::var(name).ok()),
-        offset: Some(zone.to_offset(now)),
         ..Context::default()
     }
 }

@@ -17,8 +17,9 @@ pub mod wizard;
 
 pub use self::{
     frame::{
-        Capabilities, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, JobError,
-        OpenedFrom, Overlay, PageId, PendingPrompt, ReplaySource, RunMode, StepStatus,
+        Capabilities, Choice, Computer, Context, Destination, Dialog, DialogKind, Effect, Exit,
+        JobError, OpenedFrom, Overlay, PageId, PendingPrompt, ReplaySource, RunInputs, RunMode,
+        Source, StepStatus,
     },
     kit::{key_hint::KeyHint, theme::Appearance},
     model::{

@@ -115,7 +115,7 @@ pub fn run_screen_with(
         ended: model.run.ended,
         cluster: model.run.last_seen_cluster(),
         history: model.cx.run.history,
-        request: model.cx.request,
+        request: Arc::clone(&model.cx.inputs.request),
     })
 }
 

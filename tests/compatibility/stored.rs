@@ -121,8 +121,8 @@ fn folded(log: &Path) -> RunState {
 fn resume_draft(path: &Path) -> (Draft, Model) {
     let draft: Draft = serde_json::from_str(&text(path)).unwrap();
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    model.pages.welcome.unfinished = Some(draft.clone());
-    model.pages.welcome.select(&model.cx, &MenuItem::ResumeDraft);
+    model.pages.wizard.welcome.unfinished = Some(draft.clone());
+    model.pages.wizard.welcome.select(&model.cx, &model.answers, &MenuItem::ResumeDraft);
     update(&mut model, Msg::Key(KeyCode::Enter.into()));
     (draft, model)
 }
@@ -132,7 +132,10 @@ fn assert_has_answers(model: &Model, mut draft: Draft) {
     let members = model.answers.nodes.members().unwrap().into_iter();
     let rows: Vec<_> = members.map(|(name, ip)| (name.to_string(), ip.to_string())).collect();
     assert_eq!(rows, std::mem::take(&mut draft.older).rows);
-    assert_eq!(Draft { machines: Vec::new(), ..Draft::from_context(model).unwrap() }, draft);
+    assert_eq!(
+        Draft { machines: Vec::new(), ..Draft::unless_empty(model, &model.answers).unwrap() },
+        draft
+    );
 }
 
 /// The lines of the wizard's Nodes page.

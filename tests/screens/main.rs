@@ -89,7 +89,7 @@ fn play(log: &str, keys: &[(u64, &[KeyCode])], ms: u64) -> Model {
     let now = std::time::Duration::from_millis(model.run.ms);
     update(&mut model, Msg::Tick(now));
     // Tests add their capabilities only now, and expect the first entry of the resulting menu.
-    model.pages.cluster.focus.reset();
+    model.pages.cluster.dashboard.focus.reset();
     model
 }
 
@@ -182,7 +182,7 @@ fn step_by_step() {
     snapshot("guided-done", play(HEALTHY, TO_CERTIFICATES, 1110));
     snapshot("guided-running", play(HEALTHY, then, 3000));
     let mut model = play(HEALTHY, TO_CERTIFICATES, 7100);
-    model.pages.guided.step = Some(Step::Start);
+    model.pages.run.guided.step = Some(Step::Start);
     snapshot("guided-start", model);
     let mut model = play(HEALTHY, TO_CERTIFICATES, 500);
     key(&mut model, KeyCode::Char('w'));
@@ -289,7 +289,7 @@ fn what_stays_in_the_terminal() {
     assert_snapshot!("farewell", exit_summary::lines(&model_at(HEALTHY, u64::MAX)).join("\n"));
     let mut elsewhere =
         model_at(&HEALTHY.replace("\"practice\":false", "\"practice\":true"), u64::MAX);
-    elsewhere.practice_dir = Some("/srv/machines".into());
+    Arc::make_mut(&mut elsewhere.computer).practice_dir = Some("/srv/machines".into());
     elsewhere.run.argument = Some("/srv/machines".to_owned());
     let lines = exit_summary::lines(&elsewhere);
     assert!(lines.len() > 10 && lines.iter().all(|line| line.len() <= 80), "{lines:?}");

@@ -4,7 +4,7 @@
 //! to [`RenderOptions::idle_ms`]. The chapters say which parts of the run are shown. The time in a
 //! shell that was not recorded is left out.
 
-use std::{mem, ops::Range, time::Duration};
+use std::{mem, ops::Range, sync::Arc, time::Duration};
 
 use jiff::tz::Offset;
 use ratatui::{Terminal, backend::TestBackend, buffer::Buffer};
@@ -14,7 +14,10 @@ use crate::{
     event::RunEvent,
     logic::record::{Detail, Record},
     runtime::history::chapters::{Chapter, index_at, spans},
-    ui::screen::{Capabilities, Context, Model, Msg, PageId, RunMode, follow_replay, update, view},
+    ui::screen::{
+        Capabilities, Computer, Context, Model, Msg, PageId, RunMode, Source, follow_replay,
+        update, view,
+    },
 };
 
 /// Matches the frame rate of the live screen.
@@ -127,7 +130,7 @@ impl Take {
 
 /// Renders the screen as it was `ms` milliseconds into the run.
 pub fn render_still(events: &[Record], ms: u64, options: &RenderOptions) -> Buffer {
-    render_moment(new_model(options, false), events, ms, options)
+    render_moment(new_model(options, Source::Log), events, ms, options)
 }
 
 fn render_moment(mut model: Model, events: &[Record], ms: u64, options: &RenderOptions) -> Buffer {
@@ -148,18 +151,18 @@ pub fn render_picture(
 ) -> Buffer {
     let end_ms = chapters.last().and_then(|last| last.cut_ms).unwrap_or(u64::MAX);
     let ms = ms.min(end_ms.saturating_sub(1));
-    let mut buffer = render_moment(new_model(options, true), events, ms, options);
+    let mut buffer = render_moment(new_model(options, Source::Export), events, ms, options);
     footer::draw(chapters, index_at(chapters, ms), &mut buffer);
     buffer
 }
 
-fn new_model(options: &RenderOptions, is_export: bool) -> Model {
+fn new_model(options: &RenderOptions, source: Source) -> Model {
     // A recording's clock starts with the run.
     let run_started_at = Some(Duration::ZERO);
     let mut model = Model::from(Context {
-        offset: options.offset,
+        computer: Arc::new(Computer { offset: options.offset, ..Computer::default() }),
         run_started_at,
-        is_export,
+        source,
         ..Context::default()
     });
     update(&mut model, Msg::Resized(options.columns, options.rows));
@@ -224,7 +227,7 @@ impl<'a, S> Recorder<'a, S> {
         Self {
             options,
             on_frame,
-            model: new_model(options, true),
+            model: new_model(options, Source::Export),
             chapters,
             upcoming: 0..0,
             applied: 0,
@@ -252,7 +255,7 @@ impl<'a, S> Recorder<'a, S> {
     /// Brings the model to the state after the first `count` events.
     fn seek(&mut self, events: &[Record], count: usize) {
         if count < self.applied {
-            self.model = new_model(self.options, true);
+            self.model = new_model(self.options, Source::Export);
             self.applied = 0;
         }
         for record in events.iter().take(count).skip(self.applied) {
@@ -313,7 +316,7 @@ impl<'a, S> Recorder<'a, S> {
         self.begin_chapters(ms);
         let mut buffer = render_at(&mut self.model, ms, self.options);
         let is_unrecorded = self.model.page == PageId::ByHand
-            && self.model.pages.by_hand.lacks_recording(&self.model);
+            && self.model.pages.lab.by_hand.lacks_recording(&self.model);
         if is_unrecorded && self.last.is_some() {
             self.paused_at_ms = Some(self.playback_ms(ms));
             return Ok(());

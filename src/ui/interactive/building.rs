@@ -5,7 +5,10 @@
 use std::{
     io::{self, BufRead, BufReader, Read, Write},
     process::{Child, Stdio},
-    sync::mpsc::{Receiver, channel},
+    sync::{
+        Arc,
+        mpsc::{Receiver, channel},
+    },
     thread,
 };
 
@@ -110,11 +113,11 @@ fn show_progress(
 ) -> Result<BuildOutcome> {
     let mut page = Model::from(Context {
         appearance: model.appearance,
-        offset: model.offset,
+        computer: Arc::clone(&model.computer),
         ..Context::default()
     });
-    page.pages.building.machines_exist = machines_exist;
-    page.pages.building.members_up.truncate(model.machine_count());
+    page.pages.lab.building.machines_exist = machines_exist;
+    page.pages.lab.building.members_up.truncate(model.pages.wizard.welcome.machine_count());
     let (exit, _) =
         terminal::show_build_progress(terminal, page, work).failed_to("use the terminal")?;
     Ok(match exit {

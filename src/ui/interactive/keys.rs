@@ -117,7 +117,7 @@ impl<'a> KeyOffer<'a> {
             appearance: terminal::detect_appearance(|name| std::env::var(name).ok()),
             ..Context::default()
         });
-        model.pages.keys = page;
+        model.pages.run.keys = page;
         model
     }
 }

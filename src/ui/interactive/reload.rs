@@ -31,7 +31,7 @@ pub(super) fn reload(
         let appearance = terminal::detect_appearance(|name| std::env::var(name).ok());
         let mut model =
             Model::from(Context { page: PageId::Unreadable, appearance, ..Context::default() });
-        model.pages.unreadable = describe(&error, &loaded.file);
+        model.pages.run.unreadable = describe(&error, &loaded.file);
         let exit = terminal::show_page(terminal, model).failed_to("use the terminal")?;
         if exit != screen::Exit::Rerun {
             return Ok(false);

@@ -1,5 +1,7 @@
 //! Plays a recorded run on the screen.
 
+use std::sync::Arc;
+
 use crate::{
     app::{
         Exit, FailedTo, Result,
@@ -7,7 +9,7 @@ use crate::{
     },
     runtime::history::{narration::Narration, run_log_reader::RunLogReader},
     ui::{
-        screen::{self, Context, Model},
+        screen::{self, Computer, Context, Model},
         terminal::{self, ReplayOptions},
     },
 };
@@ -21,7 +23,10 @@ pub(crate) fn play(
     let started_at = log.started().at.parse().unwrap_or_else(|_| jiff::Timestamp::now());
     let model = Model::from(Context {
         appearance: terminal::detect_appearance(|name| std::env::var(name).ok()),
-        offset: Some(zone.to_offset(started_at)),
+        computer: Arc::new(Computer {
+            offset: Some(zone.to_offset(started_at)),
+            ..Computer::default()
+        }),
         ..Context::default()
     });
     let exit = terminal::replay(terminal, model, log, options).failed_to("use the terminal")?;

@@ -32,8 +32,8 @@ use crate::{
     },
     ui::{
         screen::{
-            self, Context, MenuItem, Model, OpenedFrom, PageId,
-            wizard::answers::{Answers, draft::Draft},
+            self, Computer, Context, MenuItem, Model, OpenedFrom, PageId,
+            wizard::{Answers, answers::draft::Draft},
         },
         terminal,
     },
@@ -99,7 +99,8 @@ pub(crate) fn open(
         model = updated;
         login.relay.set(None);
 
-        let (screen::Exit::MenuChoice, Some(choice)) = (exit, model.menu_choice.take()) else {
+        let (screen::Exit::MenuChoice, Some(choice)) = (exit, model.answers.menu_choice.take())
+        else {
             return save_draft_and_exit(&mut terminal, &model, exit);
         };
         match open_menu_item(&mut terminal, choice, &services, &login, course, &mut model)? {
@@ -163,22 +164,27 @@ fn initial_model(options: &Options, start: &Start) -> Model {
         page: PageId::Welcome,
         capabilities: screen::Capabilities { watch: true, ..screen::Capabilities::default() },
         appearance: terminal::detect_appearance(|name| env::var(name).ok()),
-        home: Some(ssh_config::home()),
-        practice_dir: practice::custom_dir(&options.dir).map(ToOwned::to_owned),
+        computer: Arc::new(Computer {
+            home: Some(ssh_config::home()),
+            practice_dir: practice::custom_dir(&options.dir).map(ToOwned::to_owned),
+            ..Computer::default()
+        }),
         ..Context::default()
     });
 
     let saved = draft::load().and_then(|text| serde_json::from_str::<Draft>(&text).ok());
-    model.pages.welcome.unfinished = saved;
+    model.pages.wizard.welcome.unfinished = saved;
     let named = options.course.as_ref().map(|course| course.names.len());
-    model.practice_machines = options.machines.or_else(|| existing_machines(options)).or(named);
-    model.pages.welcome.has_token = options.student.is_some() || options.token.is_some();
+    model.pages.wizard.welcome.machines =
+        options.machines.or_else(|| existing_machines(options)).or(named);
+    model.pages.wizard.welcome.has_token = options.student.is_some() || options.token.is_some();
 
     // Cluster status is slow to load. The rows and the selection are settled before the first frame.
-    let welcome = &mut model.pages.welcome;
+    let welcome = &mut model.pages.wizard.welcome;
     welcome.known = known_clusters::placeholders(options);
     welcome.select(
         &model.cx,
+        &model.answers,
         &match start {
             Start::Welcome => welcome.likeliest(cluster_file::file_of(".").as_deref()),
             Start::Practice => MenuItem::Practice,
@@ -190,12 +196,16 @@ fn initial_model(options: &Options, start: &Start) -> Model {
 
 /// Reopens the wizard where the user left it, or at its first page if the cluster is up.
 fn reopen(mut model: Model, options: &Options, is_up: bool) -> Model {
-    model.pages.welcome.set_clusters(&model.cx, known_clusters::placeholders(options));
+    model.pages.wizard.welcome.set_clusters(
+        &model.cx,
+        &model.answers,
+        known_clusters::placeholders(options),
+    );
     if is_up {
         model.page = PageId::Welcome;
         model.answers = Answers::default();
     }
-    (model.run, model.engine_exited, model.pages.building) = Default::default();
+    (model.run, model.engine_exited, model.pages.lab.building) = Default::default();
     model.dialogs.clear();
     model.overlay = None;
     model
@@ -207,13 +217,15 @@ fn save_draft_and_exit(
     model: &Model,
     exit: screen::Exit,
 ) -> Result<Exit> {
-    let draft = Draft::from_context(model).or_else(|| model.pages.welcome.unfinished.clone());
+    let draft = Draft::unless_empty(model, &model.answers)
+        .or_else(|| model.pages.wizard.welcome.unfinished.clone());
     if let Some(draft) = draft {
         let text = serde_json::to_string_pretty(&draft).map_err(Error::other)?;
         draft::save(&text).failed_to("save your answers")?;
         let message =
             format!("Your answers for {} are saved. Run `quorate` to continue.", draft.name());
-        if exit != screen::Exit::Terminated && Draft::from_context(model).is_some() {
+        if exit != screen::Exit::Terminated && Draft::unless_empty(model, &model.answers).is_some()
+        {
             terminal.release()?;
             writeln!(io::stderr(), "{message}")?;
         }
@@ -227,9 +239,9 @@ fn run_practice(
     course: Option<&ChosenCourse>,
     model: &mut Model,
 ) -> Result<NextAction> {
-    let student = model.student.clone().or_else(|| options.student.clone());
+    let student = model.pages.wizard.welcome.student.clone().or_else(|| options.student.clone());
     // The Welcome page has asked whether to replace the sample.
-    let sample = model.pages.welcome.has_sample().then_some(SampleAction::Replace);
+    let sample = model.pages.wizard.welcome.has_sample().then_some(SampleAction::Replace);
     match building::build(terminal, &Options { student, sample, ..options.clone() }, model)? {
         building::BuildOutcome::Up => {}
         building::BuildOutcome::Back => return Ok(NextAction::Back { is_up: false }),
@@ -323,7 +335,7 @@ fn run_new_cluster(
     path: &Path,
     login: &SharedLogin,
     course: Option<&ChosenCourse>,
-    cx: &Context,
+    model: &Model,
 ) -> Result<NextAction> {
     let loaded = find_file(path)?;
     if let Some(chosen) = course.filter(|_| loaded.is_lab) {
@@ -331,7 +343,7 @@ fn run_new_cluster(
     }
     let config = run_config(&loaded, Intent::Up)?;
     let origin = (OpenedFrom::Pages, Some(login));
-    let answers = screen::replay::wizard::entries(cx);
+    let answers = screen::replay::wizard::entries(model, &model.answers);
     let next = run_loop(terminal, &loaded, &config, None, Some(origin), answers)?;
 
     if matches!(next, NextAction::Exit(_)) && path.with_file_name("ca-key.pem").exists() {

@@ -6,3 +6,5 @@ pub mod live;
 pub mod operations;
 pub mod pages;
 pub(crate) mod widgets;
+
+pub use self::live::Live;

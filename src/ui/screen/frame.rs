@@ -1,5 +1,6 @@
 //! What every page has: the `Page` trait, the context, forms, dialogs and effects.
 
+pub mod additions;
 pub(crate) mod addresses;
 pub mod breadcrumbs;
 pub(crate) mod buttons;
@@ -10,6 +11,8 @@ pub mod destination;
 pub mod dialog;
 pub mod effect;
 pub mod form;
+pub mod hand_over;
+pub mod inputs;
 pub mod job_error;
 pub mod mouse;
 pub(crate) mod names;
@@ -23,18 +26,22 @@ pub(crate) mod styles;
 pub(crate) mod warnings;
 
 pub use self::{
+    additions::EntryId,
     breadcrumbs::StepStatus,
     capabilities::{Capabilities, OpenedFrom},
+    context::Source,
     context::{Context, RunMode},
     destination::Destination,
     dialog::{Choice, Dialog, DialogKind, PendingPrompt},
     effect::{Effect, Exit, ReplaySource},
+    hand_over::HandOver,
+    inputs::{Computer, RunInputs},
     job_error::JobError,
     overlay::Overlay,
     page_id::PageId,
 };
 pub(crate) use self::{
     form::Form,
-    page::{BottomPane, Page},
+    page::{BottomPane, Page, pages},
     question::Question,
 };

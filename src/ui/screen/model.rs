@@ -8,33 +8,56 @@ pub mod status_line;
 
 use std::{
     ops::{Deref, DerefMut},
+    sync::Arc,
     time::Duration,
 };
 
+use self::pages::page;
 pub use self::plan_origin::PlanOrigin;
 use crate::{
     event::Step,
     ui::screen::{
         Context, Overlay, PageId, Pages, StepStatus,
-        cluster::live,
-        frame::Page,
+        cluster::{Live, live},
+        frame::{RunInputs, Source},
         key_hints,
-        kit::{field::Field, keymap::Command, outline::Outline},
+        kit::{field::Field, keymap::Command, outline::Outline, word::Word},
+        lab::{
+            LabState, additions,
+            predictions::{self, Topic},
+            repair_shell,
+        },
+        replay,
+        run::Pacing,
+        wizard::{Answers, order},
     },
 };
 
-/// The shared [`Context`], which this type dereferences to, and each page's own state.
+/// The shared [`Context`], which this type dereferences to, and the state of each folder.
 #[derive(Debug, Default)]
 pub struct Model {
     pub cx: Context,
-    /// All pages; [`Context::page`] selects the current one.
     pub pages: Pages,
+    pub pacing: Pacing,
+    pub answers: Answers,
+    pub live: Live,
+    pub lab: LabState,
+    /// `None` unless this is a replay.
+    pub replay: Option<replay::State>,
     /// The screen that this replay covers; its run continues meanwhile.
     pub parent: Option<Box<Self>>,
     /// The page that asked for this run's plan.
     pub origin: Option<Box<PlanOrigin>>,
+    /// The screen closes by itself when the run has its result.
+    pub is_unattended: bool,
+    /// How long the run took to reach its verdict. The time on the screen after that does not
+    /// count.
+    pub(super) finished_ms: Option<u64>,
+    /// The lesson that the user has turned to under `w`.
+    pub picked_lesson: Option<Step>,
+    pub(super) word: Word,
     /// The last key was Ctrl-C, and another one discards the form's text.
-    pub is_quit_pending: bool,
+    pub(super) is_quit_pending: bool,
 }
 
 impl Deref for Model {
@@ -53,28 +76,43 @@ impl DerefMut for Model {
 
 impl From<Context> for Model {
     fn from(cx: Context) -> Self {
-        Self { cx, ..Self::default() }
+        let mut model = Self { cx, ..Self::default() };
+        model.sync();
+        model
     }
 }
 
 impl Model {
-    pub(crate) fn current_page(&self) -> &dyn Page {
-        self.pages.get(self.cx.page)
+    /// Brings what the context has from the lab and the replay up to date.
+    pub fn sync(&mut self) {
+        let Self { cx, pages, pacing, live, lab, .. } = self;
+        if let Some(replay) = &self.replay {
+            cx.source = Source::Replay { run_ms: replay.run_ms() };
+        }
+        cx.additions = Arc::new(additions::for_context(cx, pacing, lab, &pages.run));
+        repair_shell::follow_findings(cx, live, lab);
     }
 
-    /// Mutably borrows the current page and the context together.
-    pub(crate) fn current_page_mut(&mut self) -> (&mut dyn Page, &mut Context) {
-        (self.pages.get_mut(self.cx.page), &mut self.cx)
+    pub fn inputs_mut(&mut self) -> &mut RunInputs {
+        Arc::make_mut(&mut self.cx.inputs)
+    }
+
+    pub(super) fn prediction_topic(&self) -> Option<Topic> {
+        predictions::topic(self, &self.lab, &self.pages.run.guided, &self.pages.lab.by_hand)
     }
 
     pub fn breadcrumbs(&self) -> Vec<(StepStatus, &'static str)> {
-        self.current_page().breadcrumbs(&self.cx)
+        if order::is_open(self) {
+            order::breadcrumbs(self, &self.answers)
+        } else {
+            page!(self, breadcrumbs())
+        }
     }
 
     /// The lesson that `w` shows, if any. From there, the arrow keys lead to the others.
     pub fn lesson(&self) -> Option<Step> {
-        let current = self.current_page().lesson(&self.cx)?;
-        Some(self.cx.lesson.unwrap_or(current))
+        let current = page!(self, lesson())?;
+        Some(self.picked_lesson.unwrap_or(current))
     }
 
     /// The time until an idle screen needs a redraw; `None` if it never does.
@@ -85,12 +123,14 @@ impl Model {
         if let Some((_, time)) = self.word.pending {
             return Some(time.saturating_sub(self.now));
         }
-        let by_hand = &self.pages.by_hand;
-        if let Some(delay) = by_hand.recording_due_in(&self.cx).or(by_hand.resize_due_in(&self.cx))
+        let by_hand = &self.pages.lab.by_hand;
+        if let Some(delay) = by_hand
+            .recording_due_in(&self.cx, &self.lab)
+            .or(by_hand.resize_due_in(&self.cx, &self.lab))
         {
             return Some(delay);
         }
-        if let Some(delay) = live::redraw_after(&self.cx) {
+        if let Some(delay) = live::redraw_after(self, &self.live) {
             return Some(delay);
         }
         self.running().then(|| {
@@ -109,14 +149,13 @@ impl Model {
         match self.dialogs.front() {
             Some(dialog) => dialog.outline(),
             None if self.replay.is_some() => Outline::default(),
-            None => self.current_page().outline(self),
+            None => page!(self, outline()),
         }
     }
 
     /// The page's field at this index of its outline.
     pub fn field_at(&mut self, index: usize) -> Option<&mut Field> {
-        let (page, cx) = self.current_page_mut();
-        page.field_at(cx, index)
+        page!(mut self, field_at(index))
     }
 
     /// Whether letter keys insert text instead of running commands.
@@ -130,33 +169,33 @@ impl Model {
 
     /// Whether a step done by hand has probes, which [`Overlay::Checks`](super::Overlay) shows.
     pub(crate) fn has_checks(&self) -> bool {
-        !self.pages.by_hand.tasks(self).is_empty()
+        !self.pages.lab.by_hand.tasks(self).is_empty()
     }
 
     /// The file that the user has saved the plan to.
     pub(crate) fn saved_plan(&self) -> Option<&str> {
-        self.pages.review.saved.as_deref()
+        self.pages.run.review.saved.as_deref()
     }
 
     /// The selected problem of a run that has failed, as a sentence.
     pub(crate) fn failure_message(&self) -> Option<String> {
-        self.pages.cluster.failure.problem(self).map(|problem| problem.message)
+        self.pages.cluster.dashboard.failure.problem(self).map(|problem| problem.message)
     }
 
     /// The status line below the result of connecting an application.
     pub(crate) fn connection_status_line(&self) -> String {
-        self.pages.connect.result_line(self)
+        self.pages.cluster.connect.result_line(self)
     }
 
     pub fn shell_has_focus(&self) -> bool {
         self.page == PageId::ByHand
-            && self.pages.by_hand.in_shell
+            && self.pages.lab.by_hand.in_shell
             && self.dialogs.is_empty()
             && self.overlay.is_none()
     }
 
     pub(crate) fn is_setup_by_hand(&self) -> bool {
-        self.page == PageId::ByHand && self.pages.by_hand.follows_setup
+        self.page == PageId::ByHand && self.pages.lab.by_hand.follows_setup
     }
 
     /// A recorded shell has no program that would draw it again at the new size.

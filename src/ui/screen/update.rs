@@ -18,22 +18,30 @@ use ratatui::layout::Rect;
 pub use self::follow::follow_replay;
 use crate::{
     event::{Looked, Step},
-    logic::record::Detail,
+    logic::{
+        record::Detail,
+        status::{Health, Status},
+    },
     runtime::ssh::prompt::Prompt,
     ui::screen::{
         Artifact, Context, Destination, Dialog, Effect, Exit, JobError, JobProgress, JobResult,
         Model, Msg, Overlay, PageId, RunCommand,
         cluster::{
             fixes,
-            live::{self, applications, backups, firewalls, folder},
-            pages::cluster,
+            live::{self, applications, firewalls, folder},
+            pages::cluster::{self, Outlook},
         },
         frame::dialog,
         kit::{keymap::Command, layout, outline::Control, scroll::Scroll},
-        lab::{exercise, other_ca, predictions},
-        model::status_line,
+        lab::{
+            additions, exercise, menu, other_ca, predictions, repair_shell, report, required_work,
+        },
+        model::{pages::page, status_line},
         replay,
-        wizard::answers::{access, certificates, etcd, nodes},
+        wizard::{
+            Answers,
+            answers::{access, certificates, etcd, nodes},
+        },
     },
 };
 
@@ -43,7 +51,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     let view_before = if records_view { recorded_view(model) } else { None };
 
     if model.replay.is_none() {
-        model.current_page().pin_focus(model);
+        page!(model, pin_focus());
     }
     let is_from_login = matches!(
         msg,
@@ -53,10 +61,10 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     let had_commands = model.shows_commands();
     let mut effects = dispatch(model, msg);
     if is_from_login {
-        effects.extend(model.pages.access.follow_logins(&mut model.cx));
+        effects.extend(model.pages.wizard.access.follow_logins(&mut model.cx, &mut model.answers));
     }
-    let mut effects = open_pages(model, effects);
-    effects.extend(model.pages.by_hand.catch_up(&mut model.cx));
+    let mut effects = perform_own(model, effects);
+    effects.extend(model.pages.lab.by_hand.catch_up(&mut model.cx, &mut model.lab));
     // A terminal copies the blanks that have overwritten old text. After a backslash, they break a command.
     if model.shows_commands() && (is_key || !had_commands) {
         effects.push(Effect::Redraw);
@@ -69,13 +77,15 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     {
         effects.push(Effect::Send(RunCommand::RecordView(view)));
     }
-    effects.extend(predictions::advance(model));
+    let topic = model.prediction_topic();
+    effects.extend(predictions::advance(&mut model.cx, &mut model.lab, topic));
 
-    let by_hand = &model.pages.by_hand;
+    let by_hand = &model.pages.lab.by_hand;
     let is_copying_certificates =
         model.page == PageId::ByHand && by_hand.step == Some(Step::Certificates);
     let node = if is_copying_certificates { by_hand.node.as_ref() } else { None };
-    effects.extend(other_ca::watch(&mut model.cx, node));
+    effects.extend(other_ca::watch(&mut model.cx, &mut model.lab, node));
+    model.sync();
     effects
 }
 
@@ -88,17 +98,26 @@ fn may_change_view(msg: &Msg) -> bool {
     }
 }
 
-/// Performs every [`Effect::Open`], and returns the remaining effects.
-fn open_pages(model: &mut Model, effects: Vec<Effect>) -> Vec<Effect> {
+/// Performs the effects that are meant for the screen itself, and returns those for the front end.
+fn perform_own(model: &mut Model, effects: Vec<Effect>) -> Vec<Effect> {
+    model.sync();
     let mut remaining = Vec::new();
     for effect in effects {
-        match effect {
-            Effect::Open(destination) => {
-                let effects = open::open(model, destination);
-                remaining.extend(open_pages(model, effects));
+        let Model { cx, pages, lab, .. } = model;
+        let next = match effect {
+            Effect::Open(destination) => open::open(model, destination),
+            Effect::HandOver(work) => required_work::hand_over(cx, work),
+            Effect::Choose(id) => menu::choose(cx, lab, &pages.cluster.dashboard, id),
+            Effect::Start(request) => {
+                model.inputs_mut().request = request.into();
+                vec![Effect::Exit(Exit::Requested)]
             }
-            other => remaining.push(other),
-        }
+            other => {
+                remaining.push(other);
+                continue;
+            }
+        };
+        remaining.extend(perform_own(model, next));
     }
     remaining
 }
@@ -106,7 +125,7 @@ fn open_pages(model: &mut Model, effects: Vec<Effect>) -> Vec<Effect> {
 /// The user's view of the run, for the recording.
 fn recorded_view(model: &Model) -> Option<Looked> {
     let by_hand = model.page == PageId::ByHand;
-    let page = if by_hand { model.pages.by_hand.return_to } else { model.page };
+    let page = if by_hand { model.pages.lab.by_hand.return_to } else { model.page };
     let guided = match page {
         PageId::Run => false,
         PageId::Guided => true,
@@ -118,9 +137,9 @@ fn recorded_view(model: &Model) -> Option<Looked> {
 
     let node = model.selected()?;
     let step = if by_hand {
-        model.pages.by_hand.step
+        model.pages.lab.by_hand.step
     } else if guided {
-        model.pages.guided.step
+        model.pages.run.guided.step
     } else {
         None
     };
@@ -136,7 +155,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
 
     let (columns, rows) = model.window;
     let is_hidden = columns > 0 && layout::too_small(Rect::new(0, 0, columns, rows));
-    let Model { cx, pages, .. } = model;
+    let Model { cx, pages, answers, lab, .. } = model;
     match msg {
         Msg::Key(key) if is_hidden => return keys::on_key_while_hidden(model, &key),
         Msg::Mouse(_) | Msg::Paste(_) if is_hidden => {}
@@ -159,18 +178,18 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Mouse(event) => return mouse::on_event(model, event),
         Msg::Paste(text) => return paste::on_paste(model, &text),
 
-        Msg::HostKey(presented) => return access::on_host_key(cx, &presented),
+        Msg::HostKey(presented) => return access::on_host_key(answers, &presented),
         Msg::Run(record) => return run_events::apply(model, &record),
         Msg::EngineExited => return on_engine_exited(model),
-        Msg::Prompt { id, prompt } => return on_prompt(cx, id, prompt),
+        Msg::Prompt { id, prompt } => return on_prompt(cx, answers, id, prompt),
 
         Msg::Resized(columns, rows) => model.set_window((columns, rows)),
-        Msg::Shell(node, bytes) => return pages.by_hand.on_output(cx, &node, &bytes),
-        Msg::ShellSilent(node, is_silent) => pages.by_hand.on_silent(cx, &node, is_silent),
+        Msg::Shell(node, bytes) => return pages.lab.by_hand.on_output(cx, lab, &node, &bytes),
+        Msg::ShellSilent(node, is_silent) => pages.lab.by_hand.on_silent(cx, &node, is_silent),
         Msg::ShellEnded(node, failure) => {
-            return pages.by_hand.on_ended(cx, &node, failure.as_deref());
+            return pages.lab.by_hand.on_ended(cx, lab, &node, failure.as_deref());
         }
-        Msg::SudoPassword(node, password) => pages.by_hand.on_sudo_password(&node, password),
+        Msg::SudoPassword(node, password) => pages.lab.by_hand.on_sudo_password(&node, password),
 
         Msg::Redraw => return vec![Effect::Redraw],
         Msg::Suspend => return vec![Effect::Suspend],
@@ -187,17 +206,18 @@ fn on_tick(model: &mut Model, now: Duration) -> Vec<Effect> {
     model.now = now;
     let mut effects = replay::tick(model);
     effects.extend(words::tick(model));
-    effects.extend(live::tick(&mut model.cx));
-    effects.extend(backups::tick(&mut model.cx));
-    effects.extend(applications::tick(&mut model.cx));
-    effects.extend(folder::tick(&mut model.cx));
-    effects.extend(model.pages.by_hand.record_if_due(&model.cx));
+    if let Some(poll) = live::poll(&model.cx, &mut model.live) {
+        effects.push(poll);
+        effects.extend(repair_shell::probe(&mut model.lab));
+    }
+    effects.extend(live::tick(&model.cx, &mut model.live));
+    effects.extend(model.pages.lab.by_hand.record_if_due(&model.cx, &model.lab));
     effects
 }
 
-fn on_prompt(cx: &mut Context, id: u64, prompt: Prompt) -> Vec<Effect> {
+fn on_prompt(cx: &mut Context, answers: &mut Answers, id: u64, prompt: Prompt) -> Vec<Effect> {
     match cx.page {
-        PageId::HostKeys | PageId::Access => access::on_prompt(cx, id, prompt),
+        PageId::HostKeys | PageId::Access => access::on_prompt(answers, id, prompt),
         // The prompt was sent just before the user left the Access page.
         PageId::Nodes => vec![Effect::AcceptPrompts(false)],
         _ => {
@@ -207,75 +227,85 @@ fn on_prompt(cx: &mut Context, id: u64, prompt: Prompt) -> Vec<Effect> {
     }
 }
 
-fn on_job_progress(Model { cx, pages, .. }: &mut Model, progress: JobProgress) -> Vec<Effect> {
+fn on_job_progress(
+    Model { cx, pages, answers, .. }: &mut Model,
+    progress: JobProgress,
+) -> Vec<Effect> {
     match progress {
-        JobProgress::ClusterFound(known) => pages.welcome.on_cluster_found(known),
+        JobProgress::ClusterFound(known) => pages.wizard.welcome.on_cluster_found(known),
         JobProgress::RouteResolved { machine, route } => {
-            return nodes::on_route_resolved(cx, &machine, &route);
+            return nodes::on_route_resolved(cx, answers, &machine, &route);
         }
-        JobProgress::Transfer { bytes, total } => pages.backups.on_progress(bytes, total),
-        JobProgress::TransferNotice(sentence) => pages.backups.on_notice(sentence),
-        JobProgress::Build { percent, task } => pages.building.set_progress(cx, percent, task),
+        JobProgress::Transfer { bytes, total } => pages.cluster.backups.on_progress(bytes, total),
+        JobProgress::TransferNotice(sentence) => pages.cluster.backups.on_notice(sentence),
+        JobProgress::Build { percent, task } => pages.lab.building.set_progress(cx, percent, task),
     }
     Vec::new()
 }
 
 fn on_job_done(model: &mut Model, result: JobResult) -> Vec<Effect> {
-    let Model { cx, pages, .. } = model;
+    let Model { cx, pages, answers, live, lab, .. } = model;
     match result {
         // The running cluster.
-        JobResult::Refreshed(status) => return pages.cluster.on_status(cx, *status),
-        JobResult::JournalRead { node, tail } => live::journal::on_read(cx, &node, tail),
+        JobResult::Refreshed(status) => return on_status(model, *status),
+        JobResult::JournalRead { node, tail } => live::journal::on_read(cx, live, &node, tail),
         JobResult::RepairChecked(repair_options) => {
-            pages.cluster.on_repair_checked(cx, repair_options);
+            pages.cluster.dashboard.on_repair_checked(cx, live, repair_options);
         }
-        JobResult::Backup(report) => return pages.backups.on_report(cx, *report),
-        JobResult::Edit(Ok(report)) => return pages.edit.on_report(cx, report),
-        JobResult::Edit(Err(error)) => return pages.edit.on_error(&error),
+        JobResult::Backup(report) => return pages.cluster.backups.on_report(cx, live, *report),
+        JobResult::Edit(Ok(report)) => return pages.cluster.edit.on_report(cx, live, report),
+        JobResult::Edit(Err(error)) => return pages.cluster.edit.on_error(&error),
         JobResult::MembersFound { machines, result } => {
-            return pages.edit.on_found(cx, machines, result);
+            return pages.cluster.edit.on_found(cx, live, machines, result);
         }
-        JobResult::FirewallsRead(nodes) => cx.firewalls = firewalls::State::new(nodes),
-        JobResult::FolderWatched(has_changed) => return folder::on_watched(cx, has_changed),
+        JobResult::FirewallsRead(nodes) => live.firewalls = firewalls::State::new(nodes),
+        JobResult::FolderWatched(has_changed) => return folder::on_watched(cx, live, has_changed),
 
         // Its applications.
-        JobResult::ConnectionsListed(result) => pages.connect.on_listed(cx, result),
-        JobResult::StatusChecked(found) => applications::on_status_checked(cx, found),
-        JobResult::ApplicationsChecked(statuses) => applications::on_checked(cx, statuses),
+        JobResult::ConnectionsListed(result) => pages.cluster.connect.on_listed(cx, result),
+        JobResult::StatusChecked(found) => applications::on_status_checked(live, found),
+        JobResult::ApplicationsChecked(statuses) => applications::on_checked(live, statuses),
         JobResult::Connected(result) => {
             if let Ok(outcome) = &result {
-                applications::on_connected(cx, &outcome.connection.client);
+                applications::on_connected(live, &outcome.connection.client);
             }
-            pages.connect.on_connected(cx, result);
+            pages.cluster.connect.on_connected(cx, result);
         }
 
         // The lab.
-        JobResult::HostChecked(checks) => return pages.welcome.on_host_checked(cx, checks),
-        JobResult::BuildFinished(result) => pages.building.on_finished(result),
-        JobResult::Observed(output) => {
-            return predictions::on_script_ended(cx, &output).into_iter().collect();
+        JobResult::HostChecked(checks) => {
+            return pages.wizard.welcome.on_host_checked(cx, answers, checks);
         }
-        JobResult::Exercise(report) => return exercise::on_report(cx, report),
-        JobResult::OtherCaFound(offer) => other_ca::on_found(cx, offer),
+        JobResult::BuildFinished(result) => pages.lab.building.on_finished(result),
+        JobResult::Observed(output) => {
+            return predictions::on_script_ended(cx, lab, &output).into_iter().collect();
+        }
+        JobResult::Exercise(report) => return exercise::on_report(cx, lab, report),
+        JobResult::OtherCaFound(offer) => other_ca::on_found(cx, lab, offer),
         JobResult::CertificatesAdopted(result) => return other_ca::on_adopted(cx, result),
-        JobResult::ReportWritten(result) => cluster::on_report_written(cx, result),
+        JobResult::ReportWritten(result) => report::on_report_written(cx, lab, result),
 
         // The wizard.
         JobResult::LoginFinished { address, login } => {
-            nodes::learn_host_name(cx, address, &login);
-            let mut effects = access::on_login_result(cx, address, login);
-            effects.extend(certificates::on_nodes::advance(cx));
+            nodes::learn_host_name(answers, address, &login);
+            let mut effects = access::on_login_result(cx, answers, address, login);
+            effects.extend(certificates::on_nodes::advance(cx, answers));
             return effects;
         }
         JobResult::FolderRead { request, result } => {
-            return certificates::on_folder_read(cx, *request, result.map(|contents| *contents));
+            return certificates::on_folder_read(
+                cx,
+                answers,
+                *request,
+                result.map(|contents| *contents),
+            );
         }
         JobResult::NodesSearched { request, result } => {
-            return pages.certificates.on_searched(cx, request, result);
+            return pages.wizard.certificates.on_searched(cx, answers, request, result);
         }
-        JobResult::CsrsWritten(result) => certificates::on_csrs_written(cx, result),
-        JobResult::Saved(result) => return etcd::on_saved(cx, result),
-        JobResult::Import(report) => return pages.import.on_report(cx, report),
+        JobResult::CsrsWritten(result) => certificates::on_csrs_written(cx, answers, result),
+        JobResult::Saved(result) => return etcd::on_saved(cx, answers, result),
+        JobResult::Import(report) => return pages.wizard.import.on_report(cx, answers, report),
 
         // Any page.
         JobResult::PageWorkFinished => return vec![Effect::Exit(Exit::Rerun)],
@@ -292,15 +322,47 @@ fn on_job_done(model: &mut Model, result: JobResult) -> Vec<Effect> {
     Vec::new()
 }
 
+/// A poll can end an exercise's fault, which changes what the cluster's pages do next.
+fn on_status(model: &mut Model, status: Status) -> Vec<Effect> {
+    let before = model.pages.cluster.dashboard.before_poll(model, &model.live);
+    let had_fault = model.lab.fault().is_some();
+    let (poll, record) = live::on_status(&mut model.cx, &mut model.live, status);
+    let mut effects = Vec::from_iter(record);
+    if let Some(poll) = poll {
+        if poll.health != Health::Unknown {
+            effects.extend(exercise::on_poll(
+                &mut model.cx,
+                &mut model.lab,
+                poll.health == Health::Healthy,
+            ));
+        }
+        model.sync();
+        effects.extend(live::check_after(&model.cx, &mut model.live, poll));
+    }
+    // The menu changes when the run ends, so the selection stays until then.
+    if model.running() {
+        return effects;
+    }
+
+    let Model { cx, pages, live, .. } = model;
+    let page = &mut pages.cluster.dashboard;
+    page.after_poll(cx, live, before);
+    if had_fault && !before.showed.is_fine() && Outlook::of(cx, live).is_fine() {
+        menu::on_repaired(cx, page);
+    }
+    page.follow_down_member(cx, live);
+    effects
+}
+
 fn on_artifact_saved(
-    Model { cx, pages, .. }: &mut Model,
+    Model { cx, pages, live, .. }: &mut Model,
     artifact: &Artifact,
     result: Result<String, JobError>,
 ) -> Vec<Effect> {
     match artifact {
-        Artifact::Plan { .. } => pages.review.on_saved(cx, result),
-        Artifact::Certificates => cluster::on_renewed(cx, result),
-        Artifact::Files(files) => fixes::on_files_written(cx, *files, result),
+        Artifact::Plan { .. } => pages.run.review.on_saved(cx, result),
+        Artifact::Certificates => cluster::on_renewed(cx, live, result),
+        Artifact::Files(files) => fixes::on_files_written(cx, live, *files, result),
         Artifact::Bundle => {
             cluster::failure::on_bundle_saved(cx, result);
             Vec::new()
@@ -312,7 +374,7 @@ fn on_artifact_saved(
 fn on_engine_exited(model: &mut Model) -> Vec<Effect> {
     model.engine_exited = true;
     if model.page == PageId::ByHand && model.run.ended.is_none() {
-        model.pages.by_hand.return_to = PageId::Cluster;
+        model.pages.lab.by_hand.return_to = PageId::Cluster;
         return Vec::new();
     }
     if matches!(model.page, PageId::Cluster | PageId::Drill) || model.run.ended.is_some() {
@@ -351,24 +413,23 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
 fn handle_form_command(model: &mut Model, command: Command) -> Option<Vec<Effect>> {
     let outline = model.outline();
     let has_controls = !outline.controls.is_empty();
-    let (page, cx) = model.current_page_mut();
     if Command::MOVEMENTS.contains(&command) && (has_controls || outline.picker.is_some()) {
-        return Some(page.navigate(cx, command));
+        return Some(page!(mut model, navigate(command)));
     }
     if command != Command::Enter || !has_controls {
         return None;
     }
 
     Some(match outline.focused() {
-        _ if outline.is_on_more => page.navigate(cx, Command::Next),
+        _ if outline.is_on_more => page!(mut model, navigate(Command::Next)),
         Some(Control::Button { command: Some(key), .. }) => {
             // On the user's return, Enter must lead forward again.
             let home = outline.field.or(outline.entry).filter(|_| *key == Command::Back);
-            let mut effects = home.map_or_else(Vec::new, |index| page.focus_at(cx, index));
+            let mut effects = home.map_or_else(Vec::new, |index| page!(mut model, focus_at(index)));
             effects.extend(handle_shared_command(model, *key));
             effects
         }
-        _ => page.press_enter(cx),
+        _ => page!(mut model, press_enter()),
     })
 }
 
@@ -378,19 +439,25 @@ fn handle_shared_command(model: &mut Model, command: Command) -> Vec<Effect> {
         (Command::Help, _) => toggle_overlay(model, Overlay::Help),
         (Command::Why, _) => toggle_overlay(model, Overlay::Why),
         (Command::Log, _) | (Command::Enter, PageId::Run) => toggle_overlay(model, Overlay::Log),
-        (Command::Enter, PageId::Guided) if model.pages.guided.choices(model).is_empty() => {
+        (Command::Enter, PageId::Guided) if model.pages.run.guided.choices(model).is_empty() => {
             toggle_overlay(model, Overlay::Log);
         }
 
         (Command::Member(number), page)
             if !matches!(page, PageId::Building | PageId::Exercises | PageId::ByHand) =>
         {
-            return predictions::answer(model, number).into_iter().collect();
+            return predictions::answer(model, &model.lab, model.prediction_topic(), number)
+                .into_iter()
+                .collect();
+        }
+        (Command::Hint, PageId::Guided) => return additions::toggle_commands(model),
+        (Command::Hint, PageId::Cluster) => {
+            return menu::give_help(&model.cx, &mut model.lab, &model.pages.cluster.dashboard);
         }
         (Command::Table, _) => toggle_overlay(model, Overlay::Table),
         (Command::Bookmark, _) => model.dialogs.push_front(Dialog::bookmark()),
 
-        (Command::Diffs, PageId::Review) if model.pages.review.is_short(model) => {
+        (Command::Diffs, PageId::Review) if model.pages.run.review.is_short(model) => {
             return forward_to_page(model, command);
         }
         (Command::Diffs, _) => toggle_overlay(model, Overlay::Diffs),
@@ -404,7 +471,7 @@ fn handle_shared_command(model: &mut Model, command: Command) -> Vec<Effect> {
         (Command::Script, PageId::Guided)
             if model.overlay != Some(Overlay::Script) && model.replay.is_none() =>
         {
-            return model.pages.guided.show_commands(&mut model.cx);
+            return model.pages.run.guided.show_commands(&mut model.cx, &mut model.pacing);
         }
         (Command::Script, PageId::Review)
             if model.overlay != Some(Overlay::Script) && model.replay.is_none() =>
@@ -421,14 +488,13 @@ fn handle_shared_command(model: &mut Model, command: Command) -> Vec<Effect> {
 }
 
 fn forward_to_page(model: &mut Model, command: Command) -> Vec<Effect> {
-    let (page, cx) = model.current_page_mut();
-    page.handle_command(cx, command)
+    page!(mut model, handle_command(command))
 }
 
 fn toggle_overlay(model: &mut Model, overlay: Overlay) {
     model.overlay = if model.overlay == Some(overlay) { None } else { Some(overlay) };
     model.scroll = Scroll::default();
-    model.lesson = None;
+    model.picked_lesson = None;
 }
 
 #[cfg(test)]

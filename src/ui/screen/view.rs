@@ -21,7 +21,7 @@ use crate::ui::screen::{
         pages::{cluster, connect},
         widgets::journal,
     },
-    frame::buttons as menu,
+    frame::{Source, buttons as menu},
     kit::{
         ascii,
         layout::{self, Extras, Parts},
@@ -30,7 +30,8 @@ use crate::ui::screen::{
         text::cells,
         theme::Theme,
     },
-    lab::pages::by_hand,
+    lab::pages::{by_hand, drill},
+    model::pages::page,
     replay::view as replay,
     run::widgets::{diffs, log, member_table, script},
     wizard::pages::etcd::file as draft,
@@ -42,7 +43,8 @@ const MIN_WIDTH_FOR_CHAPTERS: u16 = 150;
 pub fn view(model: &Model, frame: &mut Frame<'_>) {
     let area = frame.area();
     model.clear_targets();
-    let theme = Theme { has_keys: !model.is_export, ..Theme::new(model.appearance.color) };
+    let theme =
+        Theme { has_keys: model.source != Source::Export, ..Theme::new(model.appearance.color) };
     if layout::too_small(area) {
         let text =
             layout::too_small_message(area, if model.takes_letters() { "Ctrl-C" } else { "q" });
@@ -99,9 +101,9 @@ fn draw_panes(
     buf: &mut Buffer,
 ) -> Parts {
     let has_bottom_pane = has_extra_panes(model) && overlay.is_none();
-    let bottom_pane = if has_bottom_pane { model.current_page().bottom_pane(model) } else { None };
+    let bottom_pane = if has_bottom_pane { page!(model, bottom_pane()) } else { None };
     let seekable_replay = model.replay.as_ref().filter(|replay| !replay.following);
-    let outline = model.current_page().outline(model);
+    let outline = page!(model, outline());
     let extras = Extras {
         // A replay keeps the row, so that its page is the one that was on the screen.
         buttons: outline.first_button().is_some() && overlay.is_none() && theme.has_keys,
@@ -131,8 +133,9 @@ fn draw_panes(
 
 /// A replay of the wizard has no extra panes: they need answers that the log does not have.
 fn has_extra_panes(model: &Model) -> bool {
-    let page = model.current_page();
-    !page.fills_window(model) && page.question(model).is_none() && model.run.wizard.is_none()
+    !page!(model, fills_window())
+        && page!(model, question()).is_none()
+        && model.run.wizard.is_none()
 }
 
 fn wants_sidebar(model: &Model, width: u16) -> bool {
@@ -146,7 +149,7 @@ fn wants_sidebar(model: &Model, width: u16) -> bool {
     } else if has_extra_panes(model) {
         true
     } else if model.overlay == Some(Overlay::Why) {
-        !model.current_page().shows_lesson(model)
+        !page!(model, shows_lesson())
     } else {
         model.replay.is_some() && width >= MIN_WIDTH_FOR_CHAPTERS
     }
@@ -167,11 +170,14 @@ fn draw_body(
         if overlay != Overlay::Vitals {
             panel::remove_sides(parts.body, buf);
         }
-    } else if let Some(question) = model.current_page().question(model) {
+    } else if let Some(question) = page!(model, question()) {
         question::draw(model, &question, theme, parts, buf);
     } else {
         let body = headline::draw(model, theme, parts.body, buf);
-        model.current_page().draw(model, theme, &Parts { body, ..*parts }, buf);
+        page!(model, draw(theme, &Parts { body, ..*parts }, buf));
+        if model.page == PageId::Drill {
+            drill::view::draw_background(model, &model.live, theme, body, buf);
+        }
     }
 }
 
@@ -187,18 +193,28 @@ fn draw_overlay(model: &Model, overlay: Overlay, theme: &Theme, writer: RowWrite
     match overlay {
         Overlay::Help => help::draw(model, theme, writer),
         Overlay::Why => sidebar::draw(model, theme, writer),
-        Overlay::Log if live::journal::is_available(model) => journal::draw(model, theme, writer),
+        Overlay::Log if live::journal::is_available(model, &model.live) => {
+            journal::draw(model, &model.live, theme, writer)
+        }
         Overlay::Log => log::draw(model, theme, writer),
-        Overlay::Diffs if model.page == PageId::Etcd => draft::draw(model, theme, writer),
+        Overlay::Diffs if model.page == PageId::Etcd => {
+            draft::draw(model, &model.answers, theme, writer)
+        }
         Overlay::Diffs => diffs::draw(model, theme, writer),
         Overlay::Checks => {
-            by_hand::view::draw_checks(&model.pages.by_hand, model, theme, writer);
+            by_hand::view::draw_checks(&model.pages.lab.by_hand, model, theme, writer);
         }
-        Overlay::Script => script::draw(model, theme, writer),
+        Overlay::Script => script::draw(model, page!(model, commands_step()), theme, writer),
         Overlay::Connection => {
-            connect::view::draw_result(&model.pages.connect, model, theme, writer);
+            connect::view::draw_result(
+                &model.pages.cluster.connect,
+                model,
+                &model.live,
+                theme,
+                writer,
+            );
         }
-        Overlay::Vitals => cluster::vital_signs::draw(model, theme, writer),
-        Overlay::Table => member_table::draw(model, theme, writer),
+        Overlay::Vitals => cluster::vital_signs::draw(model, &model.live, theme, writer),
+        Overlay::Table => member_table::draw_overlay(model, theme, writer),
     }
 }

@@ -5,3 +5,5 @@ pub mod menu_item;
 pub(crate) mod order;
 pub mod pages;
 pub(crate) mod widgets;
+
+pub use self::answers::Answers;

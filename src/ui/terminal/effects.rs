@@ -50,8 +50,8 @@ impl EffectRunner {
         messages: &SyncSender<Msg>,
     ) -> io::Result<ControlFlow<Exit>> {
         match effect {
-            // `update` opens pages itself.
-            Effect::Open(_) => {}
+            // `update` handles these itself.
+            Effect::Open(_) | Effect::HandOver(_) | Effect::Choose(_) | Effect::Start(_) => {}
             Effect::Send(command) => self.send(command),
             Effect::Reply { id, reply } => self.pending.answer(id, reply),
             Effect::AcceptPrompts(enabled) => self.accept_prompts(enabled),

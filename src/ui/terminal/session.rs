@@ -18,7 +18,7 @@ use super::{
 };
 use crate::ui::{
     plain::wrap::wrap,
-    screen::{Exit, Model, Msg, cluster::pages::commands},
+    screen::{Exit, Model, Msg, exit_summary},
 };
 
 /// Bounded, so that a node flooding its log is slowed down instead of filling the memory.
@@ -120,7 +120,7 @@ impl Session {
         drop(input);
         // Until the next screen, nothing reads the reports.
         guard::report_mouse(false);
-        self.commands = commands::rows_on_exit(model);
+        self.commands = exit_summary::commands(model);
         self.is_mouse_off = Some(model.mouse.is_off);
         exit
     }

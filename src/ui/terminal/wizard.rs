@@ -32,7 +32,7 @@ pub fn wizard(
     let WizardBackend { questions, prompts_enabled, services } = backend;
     set_capabilities(&mut model.capabilities, Some(services.as_ref()));
     model.answers.etcd.propose_token(Some(jiff::Zoned::now().year()));
-    let scan = Job::Scan { check_host: model.pages.welcome.checks.is_empty() };
+    let scan = Job::Scan { check_host: model.pages.wizard.welcome.checks.is_empty() };
     let mut effects =
         EffectRunner { services: Some(services), prompts_enabled, ..EffectRunner::default() };
     let exit = session.show(&mut model, view, &mut effects, |effects, messages| {

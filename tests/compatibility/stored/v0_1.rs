@@ -179,7 +179,7 @@ fn taken_up(name: &str) -> (Draft, Model) {
 
 /// Its answers are those of the draft. That one kept them under the words of its screen.
 fn assert_same(model: &Model, mut draft: Draft) {
-    let now = Draft::from_context(model).unwrap();
+    let now = Draft::unless_empty(model, &model.answers).unwrap();
     let answers = |draft: &Draft| draft.etcd.values().cloned().collect::<BTreeSet<_>>();
     assert_eq!(answers(&now), answers(&draft));
     draft.etcd.clone_from(&now.etcd);

@@ -39,7 +39,7 @@ fn a_wizard_draft_opens_with_all_its_answers() {
         ["db1.localhost 127.0.9.1:1", "127.0.8.2:1 -i '~/keys/db2'", "127.0.9.3:1"]
     );
 
-    let cluster = etcd::cluster(&model).unwrap();
+    let cluster = etcd::cluster(&model.answers).unwrap();
     assert_eq!(cluster.login.user.as_deref(), Some("deploy"));
     assert_eq!(cluster.members[1].ssh_host.as_deref(), Some("127.0.8.2"));
 }

@@ -69,8 +69,8 @@ fn cluster_page() -> Model {
 /// The Backups page, with the newest backup selected.
 pub(crate) fn backups() -> Model {
     let mut model = cluster_page();
-    assert!(choices(&model).contains(&ClusterAction::Backups));
-    model.pages.cluster.choose(ClusterAction::Backups);
+    assert!(choices(&model, &model.live).contains(&ClusterAction::Backups));
+    model.pages.cluster.dashboard.choose(ClusterAction::Backups);
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Backup(BackupJob::List))]));
     key(&mut model, KeyCode::Down);
     model
@@ -123,11 +123,11 @@ fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Backup(BackupJob::Open(_)))]));
     let effects = report(&mut model, BackupReport::Opened(verified()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Requested)]));
-    assert_eq!(model.request.operation, Operation::Restore(verified()));
+    assert_eq!(model.inputs.request.operation, Operation::Restore(verified()));
 
     let mut model = model_at(HEALTHY, 500);
-    model.request = Arc::new(Operation::Restore(verified()).into());
-    model.run.operation = Some(model.request.operation.kind());
+    model.inputs_mut().request = Arc::new(Operation::Restore(verified()).into());
+    model.run.operation = Some(model.inputs.request.operation.kind());
     crate::select_entry(&mut model, "Guided, step by step");
     for _ in 0..2 {
         assert!(enter(&mut model).is_empty());
@@ -138,8 +138,8 @@ fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
     assert_eq!(model.page, PageId::Guided);
 
     let mut model = model_at(HEALTHY, 500);
-    model.request = Arc::new(Operation::Restore(verified()).into());
-    model.run.operation = Some(model.request.operation.kind());
+    model.inputs_mut().request = Arc::new(Operation::Restore(verified()).into());
+    model.run.operation = Some(model.inputs.request.operation.kind());
     crate::select_entry(&mut model, "Guided, step by step");
     key(&mut model, KeyCode::Left);
     assert!(enter(&mut model).is_empty());

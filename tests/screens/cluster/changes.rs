@@ -16,8 +16,8 @@ use crate::{HEALTHY, draw, key, model_at, snapshot};
 pub(crate) fn changes() -> Model {
     let mut model = model_at(HEALTHY, u64::MAX);
     model.capabilities.rerun = true;
-    assert!(choices(&model).contains(&ClusterAction::Change));
-    model.pages.cluster.choose(ClusterAction::Change);
+    assert!(choices(&model, &model.live).contains(&ClusterAction::Change));
+    model.pages.cluster.dashboard.choose(ClusterAction::Change);
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Changes);
     model
@@ -34,7 +34,7 @@ fn every_operation_is_offered_and_enter_leads_to_its_plan() {
         assert!(screen.contains(&operations::label(&operation).0), "{screen}");
         let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
         assert!(matches!(effects[..], [Effect::Exit(Exit::Requested)]));
-        assert_eq!(model.request.operation, operation);
+        assert_eq!(model.inputs.request.operation, operation);
         key(&mut model, KeyCode::Down);
     }
     key(&mut model, KeyCode::Esc);

@@ -18,10 +18,8 @@ use quorate::{
         script::quote,
     },
     ui::screen::{
-        Effect, Exit, Job, JobResult, Model, Msg, PageId,
-        cluster::pages::commands::{Commands, rows_on_exit},
-        update,
-        wizard::pages::import::job::ImportReport,
+        Effect, Exit, Job, JobResult, Model, Msg, PageId, cluster::pages::commands::Commands,
+        exit_summary, update, wizard::pages::import::job::ImportReport,
     },
 };
 use ratatui::buffer::Cell;
@@ -57,7 +55,7 @@ fn full_database() -> Diagnosis {
 
 pub(crate) fn page() -> Model {
     let mut model = model_at(HEALTHY, u64::MAX);
-    model.pages.commands = Commands::new(full_database(), PageId::Cluster);
+    model.pages.cluster.commands = Commands::new(full_database(), PageId::Cluster);
     model.page = PageId::Commands;
     model
 }
@@ -86,7 +84,7 @@ fn an_import_shows_the_repair_leaves_it_in_the_terminal_and_tries_again() {
     update(&mut model, Msg::Done(JobResult::Import(report)));
 
     assert_shows(&model, "On icc-etcd-1, as root");
-    assert!(rows_on_exit(&model).contains(&"      etcdctl alarm disarm".to_owned()));
+    assert!(exit_summary::commands(&model).contains(&"      etcdctl alarm disarm".to_owned()));
     assert!(enter(&mut model).iter().any(|effect| matches!(effect, Effect::Job(Job::Import(_)))));
 }
 
@@ -156,7 +154,7 @@ fn sh_reads_the_same_words_from_the_screen_as_from_each_remedy() {
                 (placeholder.clone(), kind.new_tree(&mut runner).expect("a value").current())
             });
             let fault = Diagnosis::new(&name, Some(&member(1)), values.collect(), Wording::Report);
-            model.pages.commands = Commands::new(fault.clone(), PageId::Import);
+            model.pages.cluster.commands = Commands::new(fault.clone(), PageId::Import);
             model.scroll = Model::default().cx.scroll;
 
             for step in fault.manual_steps() {

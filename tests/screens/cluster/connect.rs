@@ -43,7 +43,8 @@ pub(crate) fn connection(model: &Model, client: Client, days: i64) -> Connection
 /// The page of a cluster for Patroni, which has Prometheus and another Patroni already.
 pub(crate) fn page() -> Model {
     let mut model = model_at(AGREES, u64::MAX);
-    (model.capabilities.save, model.used_for) = (true, Some(Application::Patroni));
+    model.capabilities.save = true;
+    model.inputs_mut().used_for = Some(Application::Patroni);
     assert!(ui_text(&model).contains("Connect Patroni"), "{}", ui_text(&model));
     let effects = press(&mut model, KeyCode::Enter);
     assert!(matches!(effects[..], [Effect::Job(Job::ListConnections)]));

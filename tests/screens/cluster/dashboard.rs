@@ -32,8 +32,8 @@ fn starts_check(effects: &[Effect]) -> bool {
 }
 
 fn open(model: &mut Model, action: ClusterAction) {
-    assert!(choices(model).contains(&action), "{action:?}");
-    model.pages.cluster.choose(action);
+    assert!(choices(model, &model.live).contains(&action), "{action:?}");
+    model.pages.cluster.dashboard.choose(action);
     key(model, KeyCode::Enter);
 }
 

@@ -263,7 +263,7 @@ fn text_that_is_typed_before_the_file_is_read_stays_and_tab_completes_the_releas
 
 pub(crate) fn unreadable() -> Model {
     let mut model = Model::from(Context { page: PageId::Unreadable, ..Context::default() });
-    let page = &mut model.pages.unreadable;
+    let page = &mut model.pages.run.unreadable;
     "/lab/cluster.toml, line 42: not valid TOML".clone_into(&mut page.error);
     let mut lines: Vec<_> = include_str!("../../fixtures/cluster.toml").lines().collect();
     lines.insert(41, "address = 192.0.2.37");
@@ -303,7 +303,7 @@ fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
         let effects = update(&mut model, Msg::Done(JobResult::Edit(Ok(EditReport::Done))));
         assert!(matches!(effects[..], [Effect::Exit(Exit::Requested)]));
         assert_eq!(
-            model.request.consents.remove,
+            model.inputs.request.consents.remove,
             Vec::from_iter((kind == EditKind::RemoveMember).then_some(answers))
         );
     }
@@ -365,7 +365,7 @@ fn a_member_that_was_deleted_from_the_file_is_counted_and_can_be_removed() {
         matches!(&effects[..], [Effect::Job(Job::Edit(EditJob::Write { after, .. }))] if after == text)
     );
     update(&mut model, Msg::Done(JobResult::Edit(Ok(EditReport::Done))));
-    assert_eq!(model.request.consents.remove, ["icc-etcd-5"]);
+    assert_eq!(model.inputs.request.consents.remove, ["icc-etcd-5"]);
 }
 
 #[test]
@@ -412,7 +412,10 @@ fn a_member_is_selected_for_its_log_shell_or_replacement() {
     let status = Box::new(crate::cluster::live::status(&model, &[2]));
     update(&mut model, Msg::Done(JobResult::Refreshed(status)));
     assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));
-    assert_eq!(model.request.operation, Operation::Replace(model.run.nodes[2].plan.name.clone()));
+    assert_eq!(
+        model.inputs.request.operation,
+        Operation::Replace(model.run.nodes[2].plan.name.clone())
+    );
     let effects = update(&mut on_member(), Msg::Key(KeyCode::Char('s').into()));
     assert!(
         effects
@@ -470,7 +473,7 @@ fn a_refusal_offers_the_renewal_or_takeover_that_resolves_it() {
     assert!(screen.contains("▸ Renew certificates") && !screen.contains("Ruled out"), "{screen}");
     let mut model = refused_with("takeover");
     assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));
-    assert_eq!(model.request.consents.move_aside.len(), model.run.nodes.len());
+    assert_eq!(model.inputs.request.consents.move_aside.len(), model.run.nodes.len());
 }
 
 #[test]
@@ -480,7 +483,7 @@ fn a_cluster_without_tls_is_offered_the_move_instead_of_a_repair() {
         let screen = ui_text(&model);
         assert!(screen.contains("▸ Move to TLS") && !screen.contains("Repair"), "{screen}");
         assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));
-        assert_eq!(model.request.operation, Operation::EnableTls);
+        assert_eq!(model.inputs.request.operation, Operation::EnableTls);
     }
 }
 
@@ -504,7 +507,10 @@ fn data_in_the_way_can_be_moved_aside_but_not_by_enter_alone() {
     key(&mut model, KeyCode::Down);
     assert!(ui_text(&model).contains("▸ Move aside on icc-etcd-1"));
     assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));
-    assert_eq!(model.request.consents.move_aside, [model.run.nodes[0].plan.name.clone()].into());
+    assert_eq!(
+        model.inputs.request.consents.move_aside,
+        [model.run.nodes[0].plan.name.clone()].into()
+    );
 }
 
 #[expect(clippy::panic, reason = "fails the test")]
@@ -590,7 +596,7 @@ fn the_arrows_or_a_name_select_the_member_to_remove() {
         assert!(!written(&enter(&mut model)).1.contains(&format!("\"{name}\"")));
         assert_shows(&model, &format!("▸ {name} "));
         update(&mut model, Msg::Done(JobResult::Edit(Ok(EditReport::Done))));
-        assert_eq!(model.request.consents.remove, [name]);
+        assert_eq!(model.inputs.request.consents.remove, [name]);
     }
 }
 

@@ -92,8 +92,15 @@ fn the_ways_out_always_have_their_rows() {
 
 /// Selects the matching remedy, and asserts that the key hints name it.
 fn mark(model: &mut Model, wanted: impl Fn(&FailureAction) -> bool, hint: &str) {
-    let at =
-        model.pages.cluster.failure.actions(model).iter().position(wanted).expect("it is offered");
+    let at = model
+        .pages
+        .cluster
+        .dashboard
+        .failure
+        .actions(model, &model.live)
+        .iter()
+        .position(wanted)
+        .expect("it is offered");
     (0..at).for_each(|_| key(model, KeyCode::Down));
     assert!(ui_text(model).contains(hint), "{}", ui_text(model));
 }
@@ -127,15 +134,16 @@ fn the_packages_of_a_sister_are_taken_and_the_run_goes_on() {
     let event = RunEvent::Retried { node, with: None };
     let ms = model.run.ms;
     update(&mut model, Msg::Run(Box::new(Record::new(ms, event))));
-    assert!(model.pages.cluster.failure.remedies(&model).is_empty());
+    assert!(model.pages.cluster.dashboard.failure.remedies(&model).is_empty());
     let mut over = failure();
     update(&mut over, Msg::EngineExited);
     assert!(
         !over
             .pages
             .cluster
+            .dashboard
             .failure
-            .actions(&over)
+            .actions(&over, &over.live)
             .iter()
             .any(|way| matches!(way, FailureAction::Remedy(_)))
     );
@@ -166,7 +174,7 @@ fn a_file_of_the_sisters_is_shown_and_written_after_a_yes() {
 #[test]
 fn everything_is_taken_back_once_the_clusters_name_is_typed() {
     let mut model = failure();
-    let ways = model.pages.cluster.failure.actions(&model);
+    let ways = model.pages.cluster.dashboard.failure.actions(&model, &model.live);
     assert_eq!(ways.first(), Some(&FailureAction::Retry));
     assert_eq!(ways.last(), Some(&FailureAction::UndoAll));
     (0..ways.len()).for_each(|_| key(&mut model, KeyCode::Down));
@@ -182,7 +190,15 @@ fn everything_is_taken_back_once_the_clusters_name_is_typed() {
 
     // There is nothing to undo before the first change.
     let refused = crate::model_at(crate::FOREIGN_DATA, u64::MAX);
-    assert!(!refused.pages.cluster.failure.actions(&refused).contains(&FailureAction::UndoAll));
+    assert!(
+        !refused
+            .pages
+            .cluster
+            .dashboard
+            .failure
+            .actions(&refused, &refused.live)
+            .contains(&FailureAction::UndoAll)
+    );
 }
 
 #[test]
@@ -266,7 +282,7 @@ fn after_most_disks_are_lost_enter_leads_to_what_is_left() {
     model.capabilities.rerun = true;
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(matches!(effects[..], [Effect::Exit(Exit::Requested)]));
-    assert_eq!(model.request.operation, Operation::Recover);
+    assert_eq!(model.inputs.request.operation, Operation::Recover);
     snapshot("lost-disks", model);
 }
 

@@ -17,6 +17,7 @@ use quorate::{
             live::repair_options::RepairOptions,
             pages::cluster::{ClusterAction, choices},
         },
+        lab::menu::MenuEntry,
         update,
     },
 };
@@ -115,7 +116,10 @@ fn after_a_check_there_are_faults_to_practice_on_too_but_no_drill() {
     let failed = HEALTHY.replace(r#""ended":"well""#, r#""ended":"incomplete""#);
     let mut model = model_at(&failed, u64::MAX);
     model.capabilities.exercises = true;
-    assert!(!choices(&model).contains(&ClusterAction::InjectFault), "there is enough to repair");
+    assert!(
+        !choices(&model, &model.live).contains(&ClusterAction::from(MenuEntry::InjectFault)),
+        "there is enough to repair"
+    );
 }
 
 #[test]
@@ -141,7 +145,7 @@ fn the_database_is_shown_with_its_quota_and_a_warning_before_it_is_full() {
 fn fault_menu(drill: bool) -> Model {
     let mut model = result();
     (model.capabilities.exercises, model.capabilities.drill) = (true, drill);
-    model.pages.cluster.choose(ClusterAction::InjectFault);
+    model.pages.cluster.dashboard.choose(ClusterAction::from(MenuEntry::InjectFault));
     update(&mut model, Msg::Key(KeyCode::Enter.into()));
     model
 }
@@ -154,7 +158,7 @@ fn result_with(down: &[usize]) -> Model {
 }
 
 fn select_first(model: &mut Model) {
-    for _ in choices(model) {
+    for _ in choices(model, &model.live) {
         update(model, Msg::Key(KeyCode::Left.into()));
     }
 }
@@ -190,11 +194,11 @@ fn certificates_that_end_soon_are_renewed_with_enter() {
         model.run.started.as_ref().expect("a run").at.parse().expect("a time");
     model.run.state.certificates_end = Some(started_at.as_second() + 10 * 86_400);
     assert!(
-        !choices(&model).contains(&ClusterAction::Fix(FixKind::Renew)),
+        !choices(&model, &model.live).contains(&ClusterAction::Fix(FixKind::Renew)),
         "the CA's key is elsewhere"
     );
     model.capabilities.renew = true;
-    assert_eq!(choices(&model).first(), Some(&ClusterAction::Fix(FixKind::Renew)));
+    assert_eq!(choices(&model, &model.live).first(), Some(&ClusterAction::Fix(FixKind::Renew)));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(matches!(effects.as_slice(), [Effect::Job(Job::SaveArtifact(Artifact::Certificates))]));
     let kept = Msg::Done(JobResult::ArtifactSaved {

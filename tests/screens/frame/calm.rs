@@ -160,7 +160,7 @@ fn everything(model: &mut Model) -> String {
         .into_iter()
         .chain([(Overlay::Help, None)])
     {
-        (model.overlay, model.lesson) = (Some(overlay), step);
+        (model.overlay, model.picked_lesson) = (Some(overlay), step);
         all += &text(&frame(model, (80, size.1)));
     }
     all
@@ -202,10 +202,11 @@ fn an_operator_of_patroni_sees_no_classroom_and_no_kubernetes() {
     let states = all_pages().filter(|page| !for_courses.contains(page)).flat_map(page_states);
     let mut found = std::collections::BTreeSet::new();
     let is_for_operators = |model: &Model| {
-        model.run.course.is_none() && model.live.exercise.is_none() && model.replay.is_none()
+        model.run.course.is_none() && model.lab.exercise.is_none() && model.replay.is_none()
     };
     for mut model in sweep(states.filter(is_for_operators)) {
-        (model.mode, model.used_for) = (RunMode::Live, Some(Application::Patroni));
+        model.mode = RunMode::Live;
+        model.inputs_mut().used_for = Some(Application::Patroni);
         model.answers.etcd.set_purpose(Purpose::Application(Application::Patroni));
         if let Some(started) = &mut model.run.state.started {
             started.cluster = "pg".parse().expect("a name");

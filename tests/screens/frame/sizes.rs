@@ -150,7 +150,7 @@ pub(crate) fn page_states(page: PageId) -> Vec<Model> {
 
 fn missing_key() -> Model {
     let mut model = Model::from(Context { page: PageId::Keys, ..Context::default() });
-    model.pages.keys.missing =
+    model.pages.run.keys.missing =
         vec!["The key kubernetes-key.pem is not on this computer.".to_owned()];
     model
 }
@@ -158,7 +158,8 @@ fn missing_key() -> Model {
 fn disposable() -> Model {
     let mut model = Model::default();
     let file = include_str!("../../fixtures/cluster.toml");
-    model.spec = Some(Spec::parse(file, "/lab".as_ref(), None).expect("a cluster file"));
+    model.inputs_mut().spec =
+        Some(Spec::parse(file, "/lab".as_ref(), None).expect("a cluster file"));
     model.page = PageId::Disposable;
     model
 }
@@ -169,8 +170,8 @@ fn by_hand(in_shell: bool) -> Model {
     let mut model = model_at(BY_HAND, watched.expect("a look").ms);
     (model.capabilities.shell, model.page) = (true, PageId::Guided);
     let watch = model.run.nodes.iter().find_map(|n| n.watch.as_ref());
-    model.pages.guided.step = watch.map(|watch| watch.step);
-    let ways = model.pages.guided.choices(&model);
+    model.pages.run.guided.step = watch.map(|watch| watch.step);
+    let ways = model.pages.run.guided.choices(&model);
     let hand =
         ways.iter().position(|w| matches!(w, guided::GuidedChoice::ByHand(_))).expect("a way");
     (0..hand).for_each(|_| key(&mut model, KeyCode::Right));

@@ -25,7 +25,7 @@ pub(crate) fn member(number: usize) -> MemberName {
 fn before(next: Step) -> Model {
     let mut model = play(HEALTHY, &[], 500);
     (model.capabilities.shell, model.page) = (true, PageId::Guided);
-    model.pages.guided.step = Some(next);
+    model.pages.run.guided.step = Some(next);
     receive(&mut model, RunEvent::Went);
     for step in Step::BOOTSTRAP.into_iter().skip(1).take_while(|step| *step < next) {
         for node in (1..=5).map(member) {
@@ -43,7 +43,7 @@ fn a_step_in_the_persons_own_hands() {
     let node: MemberName = "icc-etcd-1".parse().expect("a name");
     let at = |step| {
         let mut model = before(step);
-        let ways = model.pages.guided.choices(&model);
+        let ways = model.pages.run.guided.choices(&model);
         let hand =
             ways.iter().position(|w| matches!(w, guided::GuidedChoice::ByHand(_))).expect("a way");
         (0..hand).for_each(|_| key(&mut model, KeyCode::Right));
@@ -295,7 +295,7 @@ fn an_enlarged_shell_has_the_whole_width() {
     update(&mut model, Msg::Resized(120, 40));
     for expected in [120, 80] {
         press(&mut model, KeyCode::F(4));
-        assert_eq!(model.pages.by_hand.shell.terminal.screen().size().1, expected);
+        assert_eq!(model.pages.lab.by_hand.shell.terminal.screen().size().1, expected);
     }
 
     // The mouse would copy any indentation, and openssl refuses an indented certificate.
@@ -352,8 +352,9 @@ fn a_course_can_hide_the_commands_and_then_no_other_key_shows_them() {
             let node = model.run.nodes[model.node].plan.name.clone();
             receive(&mut model, RunEvent::Planned { node, step: Step::Install, tasks });
             press(&mut model, KeyCode::F(2));
-            (model.course, model.page) = (course, page);
-            model.pages.guided.step = Some(Step::Install);
+            model.inputs_mut().course = course;
+            model.page = page;
+            model.pages.run.guided.step = Some(Step::Install);
             model.run.state.nodes[0].ended.retain(|(step, ..)| *step < Step::Install);
             keys.chars().for_each(|key| press(&mut model, KeyCode::Char(key)));
             let screen = draw(&model, 80, 60).backend().to_string();

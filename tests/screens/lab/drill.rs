@@ -11,7 +11,10 @@ use quorate::{
         ReplaySource, RunCommand, RunMode,
         cluster::pages::cluster,
         exit_summary,
-        lab::pages::drill::{DrillAction, choices},
+        lab::{
+            menu::MenuEntry,
+            pages::drill::{DrillAction, choices},
+        },
         replay::State,
         update,
         update::nested_replay::LoadedReplay,
@@ -167,7 +170,10 @@ fn a_third_one_wants_its_name() {
     assert!(matches!(choices(&model).as_slice(), [DrillAction::Restart(_), DrillAction::End]));
     let mut model = result();
     model.mode = RunMode::Live;
-    assert!(!cluster::choices(&model).contains(&cluster::ClusterAction::InjectFault));
+    assert!(
+        !cluster::choices(&model, &model.live)
+            .contains(&cluster::ClusterAction::from(MenuEntry::InjectFault))
+    );
 }
 
 /// A failed stop is reported, and the member is restarted.

@@ -3,7 +3,7 @@
 mod course;
 mod lab;
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use crossterm::event::KeyCode::{self, Char, Down, Enter, Esc, F};
 use quorate::{
@@ -24,8 +24,8 @@ use quorate::{
         },
         screen::{
             Effect, Exit, Job, JobResult, Model, Msg, OpenedFrom, PageId, RunMode,
-            cluster::pages::cluster::ClusterAction, exit_summary, replay, update,
-            update::nested_replay::LoadedReplay,
+            cluster::pages::cluster::ClusterAction, exit_summary, lab::menu::MenuEntry, replay,
+            update, update::nested_replay::LoadedReplay,
         },
     },
 };
@@ -126,7 +126,7 @@ fn progress_and_help_outlast_the_session_until_the_lab_starts_over() {
     first.start(named("member"));
     first.pass(2);
     let mut next = Lab::resume(&in_use(AGREES), &first.log);
-    next.choose(ClusterAction::Exercises);
+    next.choose(ClusterAction::from(MenuEntry::Exercises));
     let rows = [&progress(2), "1 hint, 1 command", "by hand · a hint", "2 of 4 steps done"];
     next.assert_shows(&rows, &[]);
     next.assert_shows(&["▸ … Add and remove a member", "Enter continue"], &[]);
@@ -138,7 +138,7 @@ fn progress_and_help_outlast_the_session_until_the_lab_starts_over() {
     let after_reset = [first.log.clone(), reset.log].concat();
     for (log, earlier) in [(HEALTHY.to_owned(), first.log), (in_use(HEALTHY), after_reset)] {
         let mut resumed = Lab::resume(&log, &earlier);
-        resumed.choose(ClusterAction::Exercises);
+        resumed.choose(ClusterAction::from(MenuEntry::Exercises));
         resumed.assert_shows(&[&progress(0), "· Store and watch"], &["✓ Store", "steps done"]);
     }
 }
@@ -151,9 +151,9 @@ fn a_tutorial_can_be_given_up_and_blocks_the_others_until_then() {
     lab.assert_shows(&["An exercise is in progress.", "u give up"], &[]);
     assert_eq!(lab.attempt().exercise.name, "member");
     lab.press(&[Esc]);
-    lab.choose(ClusterAction::StartOver);
+    lab.choose(ClusterAction::from(MenuEntry::StartOver));
     lab.assert_shows(&["An exercise is in progress."], &["To confirm"]);
-    lab.choose(ClusterAction::Exercises);
+    lab.choose(ClusterAction::from(MenuEntry::Exercises));
     lab.press(&[Char('u')]);
     lab.assert_shows(&[&progress(0), "Enter start"], &["u give up"]);
     assert_eq!(lab.cleanups, 1);
@@ -184,8 +184,9 @@ fn every_step_fits_above_the_shell_with_its_hint_and_its_whole_command() {
         let assert_fits = |lab: &Lab, texts: &[&str]| {
             let screen = words(&lab.text()).replace(' ', "");
             for text in texts {
-                let text = quorate::ui::screen::lab::repair_shell::fill(&lab.model, text)
-                    .expect("a shell");
+                let text =
+                    quorate::ui::screen::lab::repair_shell::fill(&lab.model, &lab.model.lab, text)
+                        .expect("a shell");
                 let is_shown = screen.contains(&words(&text).replace([' ', '`', '*'], ""));
                 assert!(is_shown && !text.contains("{o"), "{text} on\n{}", lab.text());
             }
@@ -298,7 +299,7 @@ fn a_surprise_gives_a_hint_and_only_then_the_answer() {
     lab.press(&[Char('h')]);
     lab.assert_shows(&["Hint: On icc-etcd-", "Answer "], &[cause, "Repair", "Answer:"]);
     lab.assert_export_matches();
-    lab.choose(ClusterAction::Help);
+    lab.choose(ClusterAction::from(MenuEntry::Help));
     lab.assert_shows(&["Answer: etcd was stopped", cause, "▸ Repair", "Start etcd on both"], &[]);
     lab.assert_export_matches();
     assert_snapshot!("exercise-answer", lab.text());
@@ -308,11 +309,12 @@ fn a_surprise_gives_a_hint_and_only_then_the_answer() {
 fn surprises_hit_every_member_with_every_fault_that_works_there() {
     for is_rootless in [false, true] {
         let mut lab = Lab::new(HEALTHY);
-        lab.model.is_rootless = is_rootless;
+        Arc::make_mut(&mut lab.model.computer).is_rootless = is_rootless;
         let mut hit = BTreeSet::new();
         for ms in 0..faults().count() * 5 {
-            (lab.model.now, lab.model.live.exercise) =
+            (lab.model.now, lab.model.lab.exercise) =
                 (Duration::from_millis(60_000 + ms as u64), None);
+            lab.model.sync();
             lab.break_with("Surprise me");
             hit.extend(lab.victims().into_iter().map(|node| (lab.attempt().exercise.name, node)));
         }
@@ -325,11 +327,11 @@ fn surprises_hit_every_member_with_every_fault_that_works_there() {
 #[test]
 fn what_needs_root_is_not_offered_without_it() {
     let mut lab = Lab::new(HEALTHY);
-    lab.model.is_rootless = true;
-    lab.choose(ClusterAction::InjectFault);
+    Arc::make_mut(&mut lab.model.computer).is_rootless = true;
+    lab.choose(ClusterAction::from(MenuEntry::InjectFault));
     lab.assert_shows(&["Lose all data"], &["Fill a disk"]);
     lab.press(&[Esc]);
-    lab.choose(ClusterAction::Exercises);
+    lab.choose(ClusterAction::from(MenuEntry::Exercises));
     lab.select(named("expired-certificate"));
     lab.assert_shows(&["FIND THE FAULT"], &[named("full-disk").public_title(), &progress(0)]);
 }
@@ -366,7 +368,7 @@ fn the_shell_checks_the_fault_and_a_fix_by_hand_is_acknowledged_and_reported() {
     let row = "| Mistype a setting | icc-etcd-5 | the answer, 2 commands | by hand, after 9.0 s |";
     assert!(report.contains(row), "{report}");
     assert!(!report.contains("typed with F3"), "the row above has counted it: {report}");
-    assert_eq!(Lab::resume(&in_use(AGREES), &lab.log).model.live.history.len(), 1);
+    assert_eq!(Lab::resume(&in_use(AGREES), &lab.log).model.lab.history.len(), 1);
     assert!(exit_summary::lines(&lab.model).concat().contains("Done in 8 s."));
 }
 
@@ -481,15 +483,17 @@ fn a_repair_that_failed_is_not_offered_again() {
 fn after_a_check_practice_machines_can_be_drilled_and_reset_but_live_ones_cannot() {
     let mut lab = Lab::new(AGREES);
     lab.assert_shows(&["▸ Drill"], &[]);
-    lab.choose(ClusterAction::StartOver);
+    lab.choose(ClusterAction::from(MenuEntry::StartOver));
     lab.press(&[Enter]);
     assert_eq!(lab.exit, None, "the name has to be typed");
     lab.press(&"icc-etcd".chars().map(Char).chain([Enter]).collect::<Vec<_>>());
     assert_eq!(lab.exit, Some(Exit::StartOver));
     lab.model.mode = RunMode::Live;
-    let offered = quorate::ui::screen::cluster::pages::cluster::choices(&lab.model);
+    let offered =
+        quorate::ui::screen::cluster::pages::cluster::choices(&lab.model, &lab.model.live);
     assert!(
-        !offered.contains(&ClusterAction::Drill) && !offered.contains(&ClusterAction::StartOver)
+        !offered.contains(&ClusterAction::from(MenuEntry::Drill))
+            && !offered.contains(&ClusterAction::from(MenuEntry::StartOver))
     );
 }
 

@@ -1,5 +1,7 @@
 //! The page of a setup by hand: a shell for each node, its menu, and its terminal.
 
+use std::sync::Arc;
+
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
 use quorate::{
     event::{By, RunEvent, Step, StepOutcome, TaskId, TaskPlan},
@@ -137,7 +139,7 @@ pub(crate) fn at_lesson() -> Model {
     let mut model = model_at(&log, 500);
     (model.mode, model.page, model.capabilities.shell) = (RunMode::Live, PageId::Guided, true);
     model.run.course = Some(Box::new(Course::handout().syllabus.clone()));
-    model.pages.guided.step = Some(Step::Certificates);
+    model.pages.run.guided.step = Some(Step::Certificates);
     receive(&mut model, Entry::new(RunEvent::Went, Detail::Following));
     (1..=5).for_each(|number| check(&mut model, number, Step::Certificates, 0));
     model
@@ -292,7 +294,8 @@ fn a_question_takes_no_digit_and_it_and_its_lesson_come_once() {
 fn a_question_about_a_step_of_an_earlier_visit_is_not_judged_again() {
     let mut model = in_shell();
     model.capabilities.refresh = true;
-    model.live.earlier.finished.insert((member(2), Step::Install));
+    Arc::make_mut(&mut model.lab.earlier).finished.insert((member(2), Step::Install));
+    model.sync();
     finish(&mut model, 1, 1);
     assert!(model.run.predictions.all().iter().all(|asked| asked.question.step != Step::Install));
 }
@@ -340,7 +343,7 @@ fn the_shell_of_verify_has_the_whole_width() {
             RunEvent::StepEnded { node: member(number), step, outcome, took_ms: 1, by: By::Person },
         );
     }
-    assert_eq!(model.pages.by_hand.shell.terminal.screen().size().1, 116);
+    assert_eq!(model.pages.lab.by_hand.shell.terminal.screen().size().1, 116);
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Predict first: the questions, the cluster's answers, and what the log keeps of them.
 
+use std::sync::Arc;
+
 use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Step, drill::Drilled},
@@ -47,7 +49,7 @@ impl Lab {
     }
 
     fn show(&mut self, step: Step) {
-        self.model.pages.guided.step = Some(step);
+        self.model.pages.run.guided.step = Some(step);
         self.send(Msg::Redraw);
     }
 
@@ -160,7 +162,8 @@ fn the_first_answer_stays_even_if_the_machines_are_still_bare() {
     let mut first = Lab::guided(RunMode::Practice);
     first.press('1');
     let mut next = Lab::new(HEALTHY, RunMode::Practice);
-    next.model.live.earlier = first.model.lab_work();
+    next.model.lab.earlier = Arc::new(first.model.lab_work());
+    next.model.sync();
     next.play_until(|event| *event == RunEvent::Ready);
     next.model.page = PageId::Guided;
     next.show(Step::Certificates);

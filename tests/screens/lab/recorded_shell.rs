@@ -27,7 +27,7 @@ const OUTPUT: &str = "# sha256sum key.pem; cat key.pem\r\n\
 fn log_of(mode: RunMode, keys: &[KeyCode]) -> Vec<Record> {
     let mut model: Model = play(HEALTHY, TO_CERTIFICATES, 500);
     (model.mode, model.capabilities.shell) = (mode, true);
-    let choices = model.pages.guided.choices(&model);
+    let choices = model.pages.run.guided.choices(&model);
     let by_hand = choices.iter().position(|choice| matches!(choice, GuidedChoice::ByHand(_)));
     (0..by_hand.expect("a choice")).for_each(|_| key(&mut model, KeyCode::Right));
     let keys = [KeyCode::Enter, KeyCode::F(2)].into_iter().chain(keys.iter().copied());

@@ -15,7 +15,7 @@ fn pages_of_a_lab() -> Vec<String> {
     for step in Step::BOOTSTRAP {
         // The lesson is hidden until the student has predicted.
         pages.extend(course.prediction(step, 0).map(|question| question.text(0, 5)));
-        guided.pages.guided.step = Some(step);
+        guided.pages.run.guided.step = Some(step);
         pages.push(ui_text(&guided));
     }
 

@@ -194,7 +194,7 @@ fn the_wizards_pages_are_replayed_as_they_were_answered_but_without_a_password()
     let nodes = &["╭ Machines", "198.18.30.32", "icc-etcd-1", "✓ Debian 12", "5 members"];
     let etcd = &["╭ Settings", "on-stage", "https://m.example", "18 GB", "▸ Kubernetes"];
     let mut model = replayed(HEALTHY, 0);
-    let entries = replay::wizard::entries(&wizard);
+    let entries = replay::wizard::entries(&wizard, &wizard.answers);
     assert!(entries.len() == 2 && !format!("{entries:?}").contains("secret"));
     for (entry, texts) in entries.into_iter().zip([nodes, etcd]) {
         model.run.apply(&Record::new(0, entry));

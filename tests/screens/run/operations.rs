@@ -153,7 +153,8 @@ fn a_stopped_operation_is_continued_by_its_own_command() {
         ),
     ] {
         let mut model = empty_plan();
-        (model.run.operation, model.request) = (Some(kind), Arc::new(operation.into()));
+        model.run.operation = Some(kind);
+        model.inputs_mut().request = Arc::new(operation.into());
         emit(&mut model, RunEvent::Judged { ended: Ended::Stopped });
         let page = words(&ui_text(&model));
         assert!(page.contains(&format!("quorate {command}")), "{page}");
@@ -174,5 +175,5 @@ fn going_on_without_a_machine_is_offered_but_never_first() {
     key(&mut model, KeyCode::Down);
     assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));
     let consents = Consents { gone, ..Consents::default() };
-    assert_eq!(*model.request, Request { operation: Operation::Recover, consents });
+    assert_eq!(*model.inputs.request, Request { operation: Operation::Recover, consents });
 }

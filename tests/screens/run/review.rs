@@ -96,7 +96,7 @@ fn a_note_on_the_release_is_no_warning() {
 #[test]
 fn what_is_reviewed() {
     let mut ticket = review(NO_PACKAGES, numbered(|_| ()));
-    ticket.signer = Some("Example Corp CA 7".to_owned());
+    ticket.inputs_mut().signer = Some("Example Corp CA 7".to_owned());
     ticket.run.state.certificates_end = Some(1_829_088_000);
     for (node, average_us) in [("icc-etcd-2", 800), ("icc-etcd-4", 2300), ("icc-etcd-5", 900)] {
         let node = node.parse().expect("a name");
@@ -117,7 +117,7 @@ fn what_is_reviewed() {
     key(&mut practice, KeyCode::Char('d'));
     snapshot("review-practice-in-full", practice);
     let mut guided = review(HEALTHY, numbered(|_| ()));
-    (guided.page, guided.pages.guided.step) = (PageId::Guided, Some(Step::Configure));
+    (guided.page, guided.pages.run.guided.step) = (PageId::Guided, Some(Step::Configure));
     snapshot("guided-configure", guided);
     snapshot("review-diffs", review_diffs());
 }
@@ -262,7 +262,7 @@ fn a_plan_that_does_more_than_the_file_says_cannot_be_saved() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
     let saves = |model: &Model| draw(model, 80, 24).backend().to_string().contains("Save the plan");
     assert!(saves(&model));
-    model.request = Arc::new(Operation::Restart { before_ms: 0 }.into());
+    model.inputs_mut().request = Arc::new(Operation::Restart { before_ms: 0 }.into());
     assert!(!saves(&model));
 }
 
@@ -307,7 +307,7 @@ fn a_failed_login_is_shown_as_failed_and_offers_the_replacement() {
     assert!(ui_text(&model).contains("▸ Replace icc-etcd-2"), "{}", ui_text(&model));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Requested)]));
-    assert_eq!(model.request.operation, Operation::Replace(node));
+    assert_eq!(model.inputs.request.operation, Operation::Replace(node));
 }
 
 #[test]
@@ -317,7 +317,7 @@ fn the_wizards_first_setup_is_one_list() {
     let mut etcd = kubeadm::etcd(kubeadm::RECOMMENDED);
     etcd.backup = Some(BackupPolicy::default());
     etcd.settings.insert("listen-metrics-urls".to_owned(), "http://0.0.0.0:2381".to_owned());
-    model.spec = Some(Spec::new(cluster(), etcd));
+    model.inputs_mut().spec = Some(Spec::new(cluster(), etcd));
     model.capabilities.back = Some(OpenedFrom::Pages);
     snapshot("review-first-setup", model);
 }
@@ -352,8 +352,9 @@ fn promise_3_an_unfinished_lab_skips_the_review_only_on_practice_machines() {
         let mut model = crate::model_at(&begun, 500);
         (model.mode, model.page) = (mode, PageId::Run);
         model.capabilities.back = Some(OpenedFrom::Welcome);
-        model.run.course = Some(model.course.syllabus.clone().into());
-        model.live.earlier = earlier.lab_work();
+        model.run.course = Some(model.inputs.course.syllabus.clone().into());
+        model.lab.earlier = Arc::new(earlier.lab_work());
+        model.sync();
         update(&mut model, Msg::Run(Box::new(Record::new(500, RunEvent::Ready))));
         assert_eq!(model.page, page);
     }
@@ -364,8 +365,11 @@ fn a_student_who_returns_sees_their_work_and_is_asked_before_the_rest_is_skipped
     let begun = HEALTHY.replace("\"there\":[]", "\"there\":[\"certificates\"]");
     let mut model = crate::model_at(&begun, 500);
     (model.mode, model.page) = (RunMode::Live, PageId::Run);
-    model.run.course = Some(model.course.syllabus.clone().into());
-    model.live.earlier.steps.insert(("icc-etcd-1".parse().expect("a name"), Step::Certificates));
+    model.run.course = Some(model.inputs.course.syllabus.clone().into());
+    Arc::make_mut(&mut model.lab.earlier)
+        .steps
+        .insert(("icc-etcd-1".parse().expect("a name"), Step::Certificates));
+    model.sync();
     update(&mut model, Msg::Run(Box::new(Record::new(500, RunEvent::Ready))));
 
     let screen = ui_text(&model);

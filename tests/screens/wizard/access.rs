@@ -3,6 +3,8 @@
 pub(crate) mod host_keys;
 pub(crate) mod login;
 
+use std::sync::Arc;
+
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::Address,
@@ -13,7 +15,7 @@ use quorate::{
         ssh_config::UserSource,
     },
     ui::screen::{
-        Context, Effect, Job, JobResult, Model, Msg, PageId, update,
+        Computer, Context, Effect, Job, JobResult, Model, Msg, PageId, update,
         wizard::answers::nodes::{LoginResult, LoginStage},
     },
 };
@@ -135,7 +137,11 @@ fn let_in(model: &mut Model) -> Vec<Effect> {
 /// The Nodes page with three addresses, whose logins are running.
 fn nodes_page() -> Model {
     let home = Some("/home/ops".into());
-    let mut model = Model::from(Context { page: PageId::Nodes, home, ..Context::default() });
+    let mut model = Model::from(Context {
+        page: PageId::Nodes,
+        computer: Arc::new(Computer { home, ..Computer::default() }),
+        ..Context::default()
+    });
     update(&mut model, Msg::Paste((1..=3).map(|machine| host(machine) + "\n").collect()));
     model
 }

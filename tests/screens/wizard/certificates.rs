@@ -250,7 +250,11 @@ fn what_is_wrong_keeps_one_here() {
     ];
     let looked = read(&wanted, &files);
     deliver_result(&mut model, wanted, Ok(looked));
-    assert!(matches!(source(&model), Ok(Source::InPlace(_))), "{:?}", source(&model));
+    assert!(
+        matches!(source(&model.answers), Ok(Source::InPlace(_))),
+        "{:?}",
+        source(&model.answers)
+    );
     assert!(!ui_text(&model).contains("✗"), "{}", ui_text(&model));
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Etcd);
@@ -291,9 +295,9 @@ fn what_cannot_be_read_is_told() {
     assert!(matches!(model.answers.certificates.folder, Folder::Reading(_)));
     deliver_result(&mut model, new, Err("The folder /new cannot be read: permission denied."));
     assert!(ui_text(&model).contains("/new cannot be read"), "{}", ui_text(&model));
-    assert!(source(&model).is_err());
+    assert!(source(&model.answers).is_err());
     for code in [KeyCode::Esc, KeyCode::Up, KeyCode::Enter] {
         key(&mut model, code);
     }
-    assert_eq!((model.page, source(&model)), (PageId::Etcd, Ok(Source::Generated)));
+    assert_eq!((model.page, source(&model.answers)), (PageId::Etcd, Ok(Source::Generated)));
 }

@@ -136,15 +136,15 @@ fn a_jump_host_is_not_offered_as_this_computer() {
 #[test]
 fn the_draft_keeps_the_answer() {
     let first = answered();
-    let text = serde_json::to_string(&Draft::from_context(&first)).expect("JSON");
+    let text = serde_json::to_string(&Draft::unless_empty(&first, &first.answers)).expect("JSON");
     let mut model = welcome();
-    model.pages.welcome.unfinished = serde_json::from_str(&text).expect("a draft");
-    model.pages.welcome.select(&model.cx, &MenuItem::ResumeDraft);
+    model.pages.wizard.welcome.unfinished = serde_json::from_str(&text).expect("a draft");
+    model.pages.wizard.welcome.select(&model.cx, &model.answers, &MenuItem::ResumeDraft);
     assert_shows(&model, "4 of 5 pages answered");
     enter(&mut model);
     assert_eq!(model.page, PageId::Etcd);
     model.answers.nodes.logins = first.answers.nodes.logins.clone();
-    assert_eq!(clients::policy(&model), clients::policy(&first));
+    assert_eq!(clients::policy(&model.answers), clients::policy(&first.answers));
 }
 
 fn spec(text: &str) -> Spec {
@@ -159,7 +159,8 @@ fn read_firewalls(model: &mut Model, answer: Result<&str, &str>) {
 /// The Connect page with Patroni selected. The nodes have ufw, with these further lines.
 pub(crate) fn connect_page(rules: &str) -> Model {
     let mut model = connect::page();
-    (model.capabilities.edit, model.spec) = (true, Some(spec(SAMPLE)));
+    model.capabilities.edit = true;
+    model.inputs_mut().spec = Some(spec(SAMPLE));
     read_firewalls(&mut model, Ok(&format!("{UFW}{rules}")));
     model
 }
@@ -245,7 +246,7 @@ fn prometheus() -> Model {
     }
     let mut file = spec(SAMPLE);
     Arc::make_mut(&mut file.etcd).settings.clear();
-    model.spec = Some(file);
+    model.inputs_mut().spec = Some(file);
     model
 }
 
@@ -288,7 +289,8 @@ fn prometheus_is_offered_a_metrics_port_and_the_clients_keep_their_rules() {
 
 pub(crate) fn backups_page() -> Model {
     let mut model = backups();
-    (model.capabilities.edit, model.spec) = (true, Some(spec(SAMPLE)));
+    model.capabilities.edit = true;
+    model.inputs_mut().spec = Some(spec(SAMPLE));
     model
 }
 
@@ -314,7 +316,7 @@ fn the_backups_page_adds_a_schedule() {
 #[test]
 fn the_review_of_a_first_setup_lists_the_backup_timer() {
     let mut model = model_at(NO_PACKAGES, 500);
-    model.spec = Some(spec(&format!("{SAMPLE}[backup]\n")));
+    model.inputs_mut().spec = Some(spec(&format!("{SAMPLE}[backup]\n")));
     assert_shows(&model, "Backups daily; the last seven stay in /var/backups/etcd");
 }
 

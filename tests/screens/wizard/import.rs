@@ -15,7 +15,7 @@ use crate::{cluster::edits::type_text, enter, key, snapshot, ui_text};
 pub(crate) fn asking() -> Model {
     let mut model = welcome();
     model.capabilities.import = true;
-    model.pages.welcome.select(&model.cx, &MenuItem::Import);
+    model.pages.wizard.welcome.select(&model.cx, &model.answers, &MenuItem::Import);
     assert!(ui_text(&model).contains("▸ Open an existing cluster"));
     key(&mut model, KeyCode::Enter);
     model
@@ -102,13 +102,13 @@ pub(crate) fn saved(can_open: bool) -> Model {
 #[test]
 fn the_cluster_page_opens_only_if_the_members_answer() {
     let model = saved(true);
-    assert_eq!(model.menu_choice, Some(MenuItem::Imported("/prod/cluster.toml".into())));
+    assert_eq!(model.answers.menu_choice, Some(MenuItem::Imported("/prod/cluster.toml".into())));
     assert_eq!(model.page, PageId::Welcome);
 
     let mut model = saved(false);
     assert!(ui_text(&model).contains("`backup` works."));
     enter(&mut model);
-    assert_eq!((model.page, &model.menu_choice), (PageId::Welcome, &None));
+    assert_eq!((model.page, &model.answers.menu_choice), (PageId::Welcome, &None));
 }
 
 pub(crate) fn existing() -> Model {
@@ -124,7 +124,7 @@ fn a_folder_that_has_a_cluster_is_opened_or_exchanged() {
     snapshot("import-exists", existing());
     let mut model = existing();
     assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::MenuChoice)]));
-    assert_eq!(model.menu_choice, Some(MenuItem::Imported("/prod/cluster.toml".into())));
+    assert_eq!(model.answers.menu_choice, Some(MenuItem::Imported("/prod/cluster.toml".into())));
 
     let mut model = existing();
     type_text(&mut model, "no\nqa");

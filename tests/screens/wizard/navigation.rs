@@ -6,7 +6,7 @@ use crossterm::event::KeyCode;
 use quorate::{
     app::new_cluster::{self, NewCluster, SaveError},
     ui::screen::{
-        Context, Effect, Exit, Job, JobResult, MenuItem, Model, Msg, OpenedFrom, PageId, update,
+        Effect, Exit, Job, JobResult, MenuItem, Model, Msg, OpenedFrom, PageId, update,
         wizard::answers::{draft::Draft, etcd::Setting},
     },
 };
@@ -31,9 +31,11 @@ fn the_minute_of_building() {
 
 #[test]
 fn the_waiting_game_has_as_many_members_as_there_will_be_machines() {
-    let mut model = Model::from(Context { practice_machines: Some(3), ..Context::default() });
+    let mut model = Model::default();
+    model.pages.wizard.welcome.machines = Some(3);
     model.page = PageId::Building;
-    model.pages.building.members_up = vec![true; model.practice_machines.unwrap_or_default()];
+    model.pages.lab.building.members_up =
+        vec![true; model.pages.wizard.welcome.machines.unwrap_or_default()];
     let screen = crate::ui_text(&model);
     assert!(screen.contains("1-3 switch members") && screen.contains("3 of 3 up"), "{screen}");
 }
@@ -42,7 +44,7 @@ fn the_waiting_game_has_as_many_members_as_there_will_be_machines() {
 fn the_wizard_ends_in_a_cluster_file() {
     let mut model = etcd();
     crate::wizard::purpose::change(&mut model, Setting::Name, "my-icc-etcd");
-    let answered = Draft::from_context(&model);
+    let answered = Draft::unless_empty(&model, &model.answers);
     for (code, goal) in [(KeyCode::Esc, PageId::Welcome), (KeyCode::Enter, PageId::Etcd)] {
         let arrives = (0..8).any(|_| {
             key(&mut model, code);
@@ -50,7 +52,7 @@ fn the_wizard_ends_in_a_cluster_file() {
         });
         assert!(arrives, "{}", ui_text(&model));
     }
-    assert_eq!(Draft::from_context(&model), answered, "back loses nothing");
+    assert_eq!(Draft::unless_empty(&model, &model.answers), answered, "back loses nothing");
 
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     let [Effect::Job(Job::Save { answers: made, move_aside: false })] = effects.as_slice() else {
@@ -77,28 +79,28 @@ fn the_wizard_ends_in_a_cluster_file() {
         Msg::Done(JobResult::Saved(Ok("/home/ops/icc-etcd/cluster.toml".into()))),
     );
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
-    assert!(matches!(model.menu_choice, Some(MenuItem::NewCluster(_))));
+    assert!(matches!(model.answers.menu_choice, Some(MenuItem::NewCluster(_))));
 }
 
 /// An unfinished wizard is offered again, with exactly the answers given.
 #[test]
 fn answers_outlive_the_wizard() {
-    assert_eq!(Draft::from_context(&welcome()), None, "nothing was answered");
+    assert_eq!(Draft::unless_empty(&welcome(), &welcome().answers), None, "nothing was answered");
     let model = etcd();
-    let draft = Draft::from_context(&model).expect("answers");
+    let draft = Draft::unless_empty(&model, &model.answers).expect("answers");
     let text = serde_json::to_string(&draft).expect("JSON");
     let mut again = welcome();
-    again.pages.welcome.unfinished = serde_json::from_str(&text).expect("the same");
-    again.pages.welcome.select(&again.cx, &MenuItem::ResumeDraft);
+    again.pages.wizard.welcome.unfinished = serde_json::from_str(&text).expect("the same");
+    again.pages.wizard.welcome.select(&again.cx, &again.answers, &MenuItem::ResumeDraft);
     snapshot("welcome-go-on", {
         let mut model = welcome();
-        model.pages.welcome.unfinished = Some(draft.clone());
-        model.pages.welcome.select(&model.cx, &MenuItem::ResumeDraft);
+        model.pages.wizard.welcome.unfinished = Some(draft.clone());
+        model.pages.wizard.welcome.select(&model.cx, &model.answers, &MenuItem::ResumeDraft);
         model
     });
     let effects = update(&mut again, Msg::Key(KeyCode::Enter.into()));
     assert_eq!(again.page, PageId::Etcd);
-    assert_eq!(Draft::from_context(&again), Some(draft));
+    assert_eq!(Draft::unless_empty(&again, &again.answers), Some(draft));
     let tried = effects.iter().filter(|e| matches!(e, Effect::Job(Job::TryLogin(_)))).count();
     assert_eq!(tried, 5, "every row is tried again");
 }
@@ -108,8 +110,8 @@ fn answers_outlive_the_wizard() {
 fn answers_kept_by_an_older_release_still_open() {
     let kept = include_str!("../../fixtures/screens/wizard-0.1.json");
     let mut model = welcome();
-    model.pages.welcome.unfinished = serde_json::from_str(kept).expect("a draft");
-    model.pages.welcome.select(&model.cx, &MenuItem::ResumeDraft);
+    model.pages.wizard.welcome.unfinished = serde_json::from_str(kept).expect("a draft");
+    model.pages.wizard.welcome.select(&model.cx, &model.answers, &MenuItem::ResumeDraft);
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Etcd);
     let fields = [0, 1, 2, 3].map(|at| model.answers.etcd.text(Setting::ALL[at]).to_owned());
@@ -117,7 +119,7 @@ fn answers_kept_by_an_older_release_still_open() {
     let members = model.answers.nodes.valid_members().into_iter();
     let rows: Vec<_> = members.map(|(name, ip)| format!("{name} {ip}")).collect();
     assert_eq!(rows, ["etcd-a 127.0.9.1", "etcd-b 127.0.9.2", "etcd-c 127.0.9.3"]);
-    let draft = Draft::from_context(&model).expect("answers");
+    let draft = Draft::unless_empty(&model, &model.answers).expect("answers");
     assert_eq!(draft.name(), "icc-etcdx");
     let kept = serde_json::to_value(&draft).expect("JSON");
     let keys: Vec<_> = kept["etcd"].as_object().expect("a table").keys().collect();
@@ -145,7 +147,7 @@ fn not_yet_leads_back() {
 #[test]
 fn machines_that_exist_are_started_not_built() {
     let [mut model, _] = building();
-    model.pages.building.machines_exist = true;
+    model.pages.lab.building.machines_exist = true;
     let screen = crate::ui_text(&model);
     assert!(screen.contains("Starting the machines") && !screen.contains("Building"), "{screen}");
 }

@@ -251,7 +251,7 @@ fn machines_that_were_not_searched_are_not_said_to_have_no_certificates() {
 fn resume(before: &Model) -> Model {
     let mut model = welcome();
     model.capabilities.fetch = true;
-    model.pages.welcome.unfinished = Draft::from_context(before);
+    model.pages.wizard.welcome.unfinished = Draft::unless_empty(before, &before.answers);
     press(&mut model, &[Down, Down, Enter]);
     model
 }

@@ -272,18 +272,18 @@ fn the_cluster_is_named_after_its_members_until_the_user_names_it() {
         let mut model = typed("192.0.2.1-3\n\n");
         log_in(&mut model, "192.0.2.1", names[0]);
         log_in(&mut model, "192.0.2.2", names[1]);
-        assert_eq!(etcd::cluster(&model).expect("a cluster").name.as_str(), expected);
+        assert_eq!(etcd::cluster(&model.answers).expect("a cluster").name.as_str(), expected);
     }
 
     let mut model = typed("");
     model.answers.etcd.field_mut(etcd::Setting::Name).set("shop");
     press(&mut model, "db[1-2] 192.0.2.1-2\n");
-    assert_eq!(etcd::cluster(&model).expect("a cluster").name.as_str(), "shop");
+    assert_eq!(etcd::cluster(&model.answers).expect("a cluster").name.as_str(), "shop");
 }
 
 #[test]
 fn the_cluster_file_has_each_login_and_a_shared_user_once() {
-    let cluster = etcd::cluster(&three_machines()).expect("a cluster");
+    let cluster = etcd::cluster(&three_machines().answers).expect("a cluster");
     let logins: Vec<_> = cluster
         .members
         .iter()
@@ -298,7 +298,7 @@ fn the_cluster_file_has_each_login_and_a_shared_user_once() {
         ]
     );
 
-    let cluster = etcd::cluster(&typed("jo@192.0.2.1-3\n\n")).expect("a cluster");
+    let cluster = etcd::cluster(&typed("jo@192.0.2.1-3\n\n").answers).expect("a cluster");
     assert_eq!(cluster.login.user.as_deref(), Some("jo"));
     assert!(cluster.members.iter().all(|member| member.login.user.is_none()));
 }
@@ -386,11 +386,11 @@ fn the_user_chooses_between_several_lists() {
 fn a_draft_keeps_found_names_and_a_half_typed_line() {
     let mut model = three_machines();
     press(&mut model, "192.0.2.14");
-    let text = serde_json::to_string(&Draft::from_context(&model)).expect("JSON");
+    let text = serde_json::to_string(&Draft::unless_empty(&model, &model.answers)).expect("JSON");
 
     let mut resumed = Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    resumed.pages.welcome.unfinished = serde_json::from_str(&text).expect("a draft");
-    resumed.pages.welcome.select(&resumed.cx, &MenuItem::ResumeDraft);
+    resumed.pages.wizard.welcome.unfinished = serde_json::from_str(&text).expect("a draft");
+    resumed.pages.wizard.welcome.select(&resumed.cx, &resumed.answers, &MenuItem::ResumeDraft);
     press(&mut resumed, "\n");
     assert_eq!(lines(&resumed), "db1.example.org, admin@192.0.2.12:2222, 192.0.2.13, 192.0.2.14");
     assert!(members(&resumed).starts_with("db1 192.0.2.11, db2 192.0.2.12, "));

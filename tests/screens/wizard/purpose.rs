@@ -198,9 +198,9 @@ fn a_machine_that_cannot_install_the_package_gets_a_release() {
 #[test]
 fn a_new_file_closes_the_peer_port_only_if_every_member_can_still_get_in() {
     let is_closed = |model: &Model| {
-        let cluster =
-            quorate::ui::screen::wizard::answers::etcd::cluster(model).expect("valid answers");
-        let etcd = quorate::ui::screen::wizard::answers::etcd::section(model, &cluster)
+        let cluster = quorate::ui::screen::wizard::answers::etcd::cluster(&model.answers)
+            .expect("valid answers");
+        let etcd = quorate::ui::screen::wizard::answers::etcd::section(&model.answers, &cluster)
             .expect("valid answers");
         etcd.settings.get("peer-cert-allowed-hostname").is_some_and(|name| name == "localhost")
     };
@@ -218,8 +218,8 @@ fn a_new_file_closes_the_peer_port_only_if_every_member_can_still_get_in() {
 fn a_draft_keeps_the_labs_name_for_other_machines() {
     let draft = r#"{"done": 3, "rows": [["db1", "192.0.2.11"]], "etcd": {"name": "icc-etcd"}}"#;
     let mut model = welcome();
-    model.pages.welcome.unfinished = serde_json::from_str(draft).expect("a draft");
-    model.pages.welcome.select(&model.cx, &MenuItem::ResumeDraft);
+    model.pages.wizard.welcome.unfinished = serde_json::from_str(draft).expect("a draft");
+    model.pages.wizard.welcome.select(&model.cx, &model.answers, &MenuItem::ResumeDraft);
     key(&mut model, Enter);
     model.answers.etcd.suggest_name("db-etcd");
     assert_eq!(saved(&mut model).cluster.name.as_str(), "icc-etcd");

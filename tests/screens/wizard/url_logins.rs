@@ -27,7 +27,10 @@ fn the_wizard_warns_and_asks_again_for_the_login_that_its_draft_leaves_out() {
     let mut model = wizard::etcd();
     model.answers.etcd.field_mut(Setting::Source).set(URL);
     assert!(checked_screen(&model).contains("do not commit"));
-    assert_eq!(Draft::from_context(&model).expect("a draft").etcd["source"], HIDDEN);
+    assert_eq!(
+        Draft::unless_empty(&model, &model.answers).expect("a draft").etcd["source"],
+        HIDDEN
+    );
 
     model.answers.etcd.field_mut(Setting::Source).set(HIDDEN);
     assert!(enter(&mut model).is_empty(), "nothing is saved");
@@ -49,6 +52,6 @@ fn an_upgrade_hides_the_password_after_every_key_and_warns() {
 #[test]
 fn a_file_that_its_password_breaks_is_shown_without_it() {
     let mut model = unreadable();
-    model.pages.unreadable.file = Some(format!("source = \"{}\"", URL.replace('9', "\" 9")));
+    model.pages.run.unreadable.file = Some(format!("source = \"{}\"", URL.replace('9', "\" 9")));
     assert!(checked_screen(&model).contains(HIDDEN));
 }

@@ -35,7 +35,7 @@ fn with_new_and_deleted_folders() -> Model {
         (0, Folder::New, None, "not checked from this folder yet"),
         (2, Folder::Deleted, Some(Verdict::Look), "its cluster file is missing"),
     ] {
-        let known = &mut model.pages.welcome.known[index];
+        let known = &mut model.pages.wizard.welcome.known[index];
         let (summary, time_label) = (summary.to_owned(), String::new());
         *known = ClusterSummary { verdict, summary, time_label, folder, ..known.clone() };
     }
@@ -76,7 +76,7 @@ fn without_root_or_prerequisites() -> Model {
 fn the_page_in_its_states() {
     snapshot("welcome", welcome());
     let mut model = welcome();
-    model.pages.welcome.checks.clear();
+    model.pages.wizard.welcome.checks.clear();
     let check = Check {
         to_install: Vec::new(),
         label: "addresses".to_owned(),
@@ -131,7 +131,7 @@ fn nothing_is_built_before_the_question() {
     key(&mut model, KeyCode::Backspace);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
-    assert_eq!(model.student, "Ada".parse().ok());
+    assert_eq!(model.pages.wizard.welcome.student, "Ada".parse().ok());
 
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     let there = check(practice::MACHINES_LABEL, Verdict::Ok);
@@ -149,18 +149,21 @@ fn practising_never_installs_unasked_and_never_ends_in_a_dead_end() {
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
     assert!(ui_text(&model).contains("Practice starts right after"));
-    let checks = welcome().pages.welcome.checks;
+    let checks = welcome().pages.wizard.welcome.checks;
     assert!(
         update(&mut model, Msg::Done(JobResult::HostChecked(checks.clone()))).is_empty(),
         "packages are asked for"
     );
     key(&mut model, KeyCode::Esc);
-    assert!(model.menu_choice.is_none() && model.dialogs.is_empty());
+    assert!(model.answers.menu_choice.is_none() && model.dialogs.is_empty());
     key(&mut model, KeyCode::Enter);
     key(&mut model, KeyCode::Enter);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
-    assert_eq!((&model.menu_choice, &model.student), (&Some(MenuItem::Practice), &None));
+    assert_eq!(
+        (&model.answers.menu_choice, &model.pages.wizard.welcome.student),
+        (&Some(MenuItem::Practice), &None)
+    );
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     let wrong = |mut check: Check| {
         check.verdict = Verdict::Wrong;
@@ -170,12 +173,12 @@ fn practising_never_installs_unasked_and_never_ends_in_a_dead_end() {
     update(&mut model, Msg::Done(JobResult::HostChecked(checks.into_iter().map(wrong).collect())));
     assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
     assert!(ui_text(&model).contains("the way out"), "{}", ui_text(&model));
-    assert!(model.dialogs.is_empty() && model.menu_choice.is_none());
+    assert!(model.dialogs.is_empty() && model.answers.menu_choice.is_none());
 }
 
 #[test]
 fn practice_is_preselected_only_without_a_cluster_or_a_draft() {
-    let mut page = with_new_and_deleted_folders().pages.welcome;
+    let mut page = with_new_and_deleted_folders().pages.wizard.welcome;
     assert_eq!(page.likeliest(None), cluster("icc-etcd"));
     page.known[0].unfinished = true;
     assert_eq!(page.likeliest(None), cluster("practice"));
@@ -192,9 +195,9 @@ fn late_results_move_neither_the_selection_nor_a_row() {
     for steps in 0..5 {
         let mut model = welcome();
         (0..steps).for_each(|_| key(&mut model, KeyCode::Down));
-        let before = model.pages.welcome.selected(&model);
+        let before = model.pages.wizard.welcome.selected(&model, &model.answers);
 
-        let old = model.pages.welcome.known[2].clone();
+        let old = model.pages.wizard.welcome.known[2].clone();
         let failed = ClusterSummary {
             verdict: Some(Verdict::Wrong),
             summary: "no writes".to_owned(),
@@ -204,8 +207,8 @@ fn late_results_move_neither_the_selection_nor_a_row() {
             update(&mut model, Msg::Progress(JobProgress::ClusterFound(late)));
         }
 
-        let page = &model.pages.welcome;
-        assert_eq!(page.selected(&model), before);
+        let page = &model.pages.wizard.welcome;
+        assert_eq!(page.selected(&model, &model.answers), before);
         let files: Vec<_> = page.known.iter().map(|known| known.file.clone()).collect();
         assert_eq!(files, ["icc-etcd", "practice", "old", "copy"].map(file));
         assert_eq!(page.known[2].summary, "no writes");
@@ -231,14 +234,14 @@ fn enter_opens_a_cluster_and_forgets_only_a_deleted_one() {
         let mut model = with_new_and_deleted_folders();
         (0..steps).for_each(|_| key(&mut model, KeyCode::Up));
         key(&mut model, KeyCode::Enter);
-        assert_eq!(model.menu_choice, Some(choice));
+        assert_eq!(model.answers.menu_choice, Some(choice));
     }
 }
 
 #[test]
 fn the_hint_says_that_switched_off_machines_are_started() {
     let mut model = welcome();
-    model.pages.welcome.known[1].is_switched_off = true;
-    model.pages.welcome.select(&model.cx, &cluster("practice"));
+    model.pages.wizard.welcome.known[1].is_switched_off = true;
+    model.pages.wizard.welcome.select(&model.cx, &model.answers, &cluster("practice"));
     assert!(ui_text(&model).contains("Starts the machines, then checks"));
 }

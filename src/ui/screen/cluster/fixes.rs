@@ -7,15 +7,22 @@ pub(crate) use self::{
     label::{enter_label, new_ca_question},
     start::{after_new_certificates, on_files_written, start, writes_files},
 };
-use super::live::{self, Status, findings, folder, health::shows_failure, repair_options};
+use super::{
+    Live,
+    live::{findings, folder, health::shows_failure, repair_options},
+};
 use crate::{
     event::Intent,
     logic::{
         findings::{Diagnosis, FindingId, Fix, FixKind, Key, Tag},
+        status::Status,
         steps::OperationKind,
     },
     pki::inspect::SOON,
-    ui::screen::{frame::Context, run::problems::has_running_member},
+    ui::screen::{
+        frame::Context,
+        run::{polls, problems::has_running_member},
+    },
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,16 +49,16 @@ impl FixOffer {
 }
 
 /// One offer of each kind, the best first.
-pub fn offers(cx: &Context) -> Vec<FixOffer> {
+pub fn offers(cx: &Context, live: &Live) -> Vec<FixOffer> {
     if !cx.capabilities.rerun {
         return Vec::new();
     }
 
-    let mut all = for_state(cx);
-    for found in findings::current(cx) {
-        all.extend(for_finding(cx, &found.diagnosis));
+    let mut all = for_state(cx, live);
+    for found in findings::current(cx, live) {
+        all.extend(for_finding(cx, live, &found.diagnosis));
     }
-    all.retain(|offer| is_possible(cx, &offer.fix));
+    all.retain(|offer| is_possible(cx, live, &offer.fix));
     all.sort_by_key(|offer| (offer.urgency, offer.fix.kind()));
 
     let is_superseded = |offer: &FixOffer| all.iter().any(|rival| supersedes(rival, offer));
@@ -65,8 +72,8 @@ pub fn offers(cx: &Context) -> Vec<FixOffer> {
     offers
 }
 
-pub fn find(cx: &Context, kind: FixKind) -> Option<FixOffer> {
-    offers(cx).into_iter().find(|offer| offer.fix.kind() == kind)
+pub fn find(cx: &Context, live: &Live, kind: FixKind) -> Option<FixOffer> {
+    offers(cx, live).into_iter().find(|offer| offer.fix.kind() == kind)
 }
 
 /// Whether a takeover or the move to TLS has to precede all other operations.
@@ -77,23 +84,25 @@ pub(crate) fn is_unmanaged(cx: &Context) -> bool {
 }
 
 /// Whether the page is about a change that was refused or has failed, which *Try again* repeats.
-fn shows_failed_change(cx: &Context) -> bool {
-    shows_failure(cx) && !cx.run.has_intent(Intent::Check)
+fn shows_failed_change(cx: &Context, live: &Live) -> bool {
+    shows_failure(cx, live) && !cx.run.has_intent(Intent::Check)
 }
 
 /// The fixes that follow from the planner, a poll, an exercise or the certificates' dates.
-fn for_state(cx: &Context) -> Vec<FixOffer> {
+fn for_state(cx: &Context, live: &Live) -> Vec<FixOffer> {
     let mut offers = Vec::new();
     let mut add = |fix, urgency| offers.push(FixOffer { fix, urgency });
-    let has_fault = shows_failure(cx) || repair_options::has_fault(cx);
+    let has_fault = shows_failure(cx, live) || repair_options::has_fault(cx);
 
-    if repair_options::can_repair(cx) || (!has_fault && findings::has_unapplied_change(cx)) {
+    if repair_options::can_repair(cx, live)
+        || (!has_fault && findings::has_unapplied_change(cx, live))
+    {
         add(Fix::Up, if has_fault { Urgency::Fault } else { Urgency::Warning });
     }
-    if repair_options::exercise_needs_restore(cx) {
+    if repair_options::planned_fault_needs_restore(cx) {
         add(Fix::Restore, Urgency::Fault);
     }
-    if live::status(cx).is_some_and(Status::is_full) {
+    if polls::status(cx).is_some_and(Status::is_full) {
         add(Fix::Compact, Urgency::Fault);
     }
 
@@ -110,9 +119,9 @@ fn for_state(cx: &Context) -> Vec<FixOffer> {
     offers
 }
 
-fn for_finding(cx: &Context, found: &Diagnosis) -> Vec<FixOffer> {
+fn for_finding(cx: &Context, live: &Live, found: &Diagnosis) -> Vec<FixOffer> {
     let is_note = found.has_tag(Tag::Cost) || found.is_note();
-    if is_note || (shows_failed_change(cx) && !found.is_blocker()) {
+    if is_note || (shows_failed_change(cx, live) && !found.is_blocker()) {
         return Vec::new();
     }
 
@@ -125,7 +134,7 @@ fn for_finding(cx: &Context, found: &Diagnosis) -> Vec<FixOffer> {
     }
 
     // For a mere warning, the *Make changes* menu already offers to apply the file.
-    if !found.is_blocker() && !shows_failure(cx) {
+    if !found.is_blocker() && !shows_failure(cx, live) {
         offers.retain(|offer| offer.fix != Fix::Up);
     }
     offers
@@ -145,18 +154,18 @@ fn urgency(cx: &Context, found: &Diagnosis, fix: &Fix) -> Urgency {
 }
 
 /// Leaves out what this screen cannot do, and what *Try again* does already.
-fn is_possible(cx: &Context, fix: &Fix) -> bool {
+fn is_possible(cx: &Context, live: &Live, fix: &Fix) -> bool {
     let can = cx.capabilities;
-    let has_failed = |kind| shows_failed_change(cx) && cx.run.operation_kind() == kind;
+    let has_failed = |kind| shows_failed_change(cx, live) && cx.run.operation_kind() == kind;
 
     let is_unmanaged = is_unmanaged(cx);
     let needs_repair =
-        findings::current(cx).iter().any(|found| found.diagnosis.is(Key::REPAIR_FIRST));
+        findings::current(cx, live).iter().any(|found| found.diagnosis.is(Key::REPAIR_FIRST));
 
     match fix {
         // After an outage, the older folder may be the only one left.
-        Fix::AcceptOlderFile if shows_failure(cx) => true,
-        _ if folder::is_older(cx) && fix.needs_current_folder() => false,
+        Fix::AcceptOlderFile if shows_failure(cx, live) => true,
+        _ if folder::is_older(cx, live) && fix.needs_current_folder() => false,
         Fix::Compact | Fix::Restart | Fix::Replace { .. } | Fix::Recover | Fix::Remove { .. }
             if is_unmanaged =>
         {
@@ -164,13 +173,13 @@ fn is_possible(cx: &Context, fix: &Fix) -> bool {
         }
         Fix::Up | Fix::EnableTls | Fix::TakeOver { .. } if needs_repair => false,
         Fix::EnableTls if is_unmanaged && repair_options::has_fault(cx) => false,
-        Fix::Up => !has_failed(OperationKind::Apply) || repair_options::can_repair(cx),
+        Fix::Up => !has_failed(OperationKind::Apply) || repair_options::can_repair(cx, live),
         Fix::EnableTls => !has_failed(OperationKind::EnableTls),
         Fix::Recover => !has_failed(OperationKind::Recover),
-        Fix::AcceptHostKeys => !shows_failure(cx),
+        Fix::AcceptHostKeys => !shows_failure(cx, live),
         Fix::Replace { node } => {
-            let has_cluster = !shows_failure(cx) || has_running_member(cx);
-            let is_same_node = cx.request.operation.replaced() == Some(node);
+            let has_cluster = !shows_failure(cx, live) || has_running_member(cx);
+            let is_same_node = cx.inputs.request.operation.replaced() == Some(node);
             has_cluster && !(is_same_node && has_failed(OperationKind::Replace))
         }
         Fix::Renew => can.renew,

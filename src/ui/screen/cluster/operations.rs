@@ -1,13 +1,16 @@
 //! The operations that menus offer, and their labels.
 
-use super::{edits::EditKind, fixes, live};
+use super::{edits::EditKind, fixes};
 use crate::{
     logic::{
         findings::Key,
         status::{MemberStatus, NoAnswerKind},
         steps::{Operation, request::Defragment},
     },
-    ui::screen::frame::{Context, Destination, Effect},
+    ui::screen::{
+        frame::{Context, Destination, Effect},
+        run::polls,
+    },
 };
 
 pub(crate) const COMPACT: Operation = Operation::Defragment(Defragment::Compact);
@@ -35,7 +38,7 @@ pub(crate) fn start(cx: &mut Context, operation: Operation) -> Vec<Effect> {
         Some(node) if cx.capabilities.edit => {
             vec![Effect::Open(Destination::Edit(EditKind::Replace(node)))]
         }
-        _ => cx.start(operation),
+        _ => Effect::start(operation),
     }
 }
 
@@ -52,7 +55,7 @@ fn is_gone(cx: &Context, node: &str) -> bool {
             && !member.fails_with(NoAnswerKind::NotListening)
     };
     let has_died_since =
-        live::status(cx).is_some_and(|status| status.members.iter().any(is_silent));
+        polls::status(cx).is_some_and(|status| status.members.iter().any(is_silent));
     has_finding(Key::NO_WAY_IN) || (has_died_since && !has_finding(Key::HOST_KEY_CHANGED))
 }
 

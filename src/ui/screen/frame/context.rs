@@ -1,16 +1,13 @@
-//! State that all pages share: the run, the terminal, overlays and dialogs, and the wizard's
-//! answers.
+//! The state that all pages share: the run, the terminal, and what is open on it.
 
-use std::{
-    collections::VecDeque,
-    path::{Path, PathBuf},
-    sync::Arc,
-    time::Duration,
-};
+use std::{collections::VecDeque, path::Path, sync::Arc, time::Duration};
 
 use jiff::tz::Offset;
 
-use super::{Capabilities, Dialog, Effect, Exit, OpenedFrom, Overlay, PageId, mouse::Mouse};
+use super::{
+    Capabilities, Computer, Dialog, Effect, OpenedFrom, Overlay, PageId, RunInputs,
+    additions::Additions, mouse::Mouse,
+};
 use crate::{
     base::units::{TimeStyle, local_time},
     cluster::{EtcdVersion, backup::BackupPolicy},
@@ -20,21 +17,11 @@ use crate::{
         run_view::{
             RunView,
             cluster::{ClusterState, MemberState},
-            lab_work::LabWork,
         },
-        spec::{Application, Spec},
         steps::Request,
-        student::Student,
-        training::course::Course,
     },
-    runtime::{engine::RunCommand, ssh::host_keys::EntryLocation},
-    ui::screen::{
-        cluster::live::{self, applications, backups, findings::StatusFindings, firewalls, folder},
-        kit::{scroll::Scroll, theme::Appearance, word::Word},
-        lab::{other_ca, predictions},
-        replay,
-        wizard::{answers::Answers, menu_item::MenuItem},
-    },
+    runtime::ssh::host_keys::EntryLocation,
+    ui::screen::kit::{scroll::Scroll, theme::Appearance},
 };
 
 /// What the front end knows of a run before its first event. Pages ask [`Context::machines`].
@@ -59,88 +46,54 @@ impl From<MachineKind> for RunMode {
     }
 }
 
-/// State that all pages share.
+/// Where the run's records come from.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Source {
+    #[default]
+    Engine,
+    /// A log, drawn as the user saw it.
+    Log,
+    /// A log, drawn into a file, which has no keys.
+    Export,
+    /// A log that plays, and has reached this time of the run.
+    Replay { run_ms: u64 },
+}
+
+/// What nearly every page needs. The state of one folder is in that folder.
+///
+/// The fields in an [`Arc`] are read-only for the pages.
 #[derive(Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct Context {
     /// Time since the screen opened.
     pub now: Duration,
-    /// The user's home directory, shown as `~`.
-    pub home: Option<PathBuf>,
-    /// The local offset from UTC; `None` means UTC.
-    pub offset: Option<Offset>,
+    /// The size of the window, in columns and rows.
+    pub window: (u16, u16),
     pub appearance: Appearance,
-    pub mode: RunMode,
-    /// The source of the exercises and predictions.
-    pub course: &'static Course,
-    /// The folder of the practice machines, if it is not the default one.
-    pub practice_dir: Option<PathBuf>,
-    /// The practice machines run in a user namespace.
-    pub is_rootless: bool,
+    pub computer: Arc<Computer>,
     pub capabilities: Capabilities,
-    pub page: PageId,
+    pub additions: Arc<Additions>,
+
+    pub mode: RunMode,
+    pub source: Source,
+    pub inputs: Arc<RunInputs>,
     pub run: RunView,
     /// When the first event arrived. The elapsed time keeps running between events.
     pub run_started_at: Option<Duration>,
-    /// How long the run took to reach its verdict. The time on the screen after that does not
-    /// count.
-    pub finished_ms: Option<u64>,
     /// The run's threads have ended.
     pub engine_exited: bool,
     /// Index of the selected node.
     pub node: usize,
     /// The user has selected that node, so the selection no longer follows the run.
     pub is_node_picked: bool,
-    /// The last step that may run, if the run is paused.
-    pub run_until: Option<Step>,
+
+    pub page: PageId,
     pub overlay: Option<Overlay>,
-    /// The lesson shown in the overlay, if it is not the one for the page's step.
-    pub lesson: Option<Step>,
     pub scroll: Scroll,
     pub mouse: Mouse,
-    pub word: Word,
     /// Open dialogs; the first one is shown.
     pub dialogs: VecDeque<Dialog>,
     /// A message in the status line, until the next key.
     pub notice: Option<String>,
-    /// The action that the caller runs after the screen closes.
-    pub menu_choice: Option<MenuItem>,
-    pub answers: Answers,
-    /// `None` unless this is a replay.
-    pub replay: Option<replay::State>,
-    /// The screen is drawn into a file.
-    pub is_export: bool,
-    /// The size of the window, in columns and rows.
-    pub window: (u16, u16),
-    /// The current status of the cluster.
-    pub live: live::State,
-    pub backups: backups::State,
-    pub applications: applications::State,
-    /// `None` until the Cluster page has asked.
-    pub status_findings: Option<StatusFindings>,
-    pub other_ca: other_ca::State,
-    pub predicting: predictions::State,
-    /// The name to build practice machines for.
-    pub student: Option<Student>,
-    /// The drill opens once this run has found the cluster healthy.
-    pub opens_drill: bool,
-    /// How many practice machines exist, or the command line or the course asks for.
-    pub practice_machines: Option<usize>,
-    /// The run starts without waiting at its plan.
-    pub is_approved: bool,
-    /// The screen closes by itself when the run has its result.
-    pub is_unattended: bool,
-    /// The cluster file of this run; `None` in a replay.
-    pub spec: Option<Spec>,
-    pub folder: folder::State,
-    pub firewalls: firewalls::State,
-    /// The application that the cluster file names.
-    pub used_for: Option<Application>,
-    /// The issuer of the members' certificates.
-    pub signer: Option<String>,
-    /// The request that started this run. After [`Exit::Requested`](super::Exit), the request for
-    /// the next run.
-    pub request: Arc<Request>,
 }
 
 impl Context {
@@ -162,34 +115,18 @@ impl Context {
         if self.window.0 == 0 { 80 } else { self.window.0 }
     }
 
+    pub(crate) fn is_replay(&self) -> bool {
+        matches!(self.source, Source::Replay { .. })
+    }
+
+    /// Whether the cluster's status comes from a log, and not from polls.
+    pub(crate) fn is_recorded(&self) -> bool {
+        self.source != Source::Engine
+    }
+
     /// Whether an overlay gets the keys.
     pub(crate) fn is_overlay_on_top(&self) -> bool {
         self.overlay.is_some() && self.dialogs.is_empty()
-    }
-
-    /// Pauses the run. A run that changes an existing cluster pauses after the current change.
-    /// Otherwise, every node pauses after the step that the furthest node has reached.
-    pub(crate) fn pause_after_step(&mut self) -> Vec<Effect> {
-        // Reset is the last of the steps, but an earlier attempt ends before the setup's first.
-        let position = |step| {
-            if step == Step::Reset && self.run.starts_over() { Step::Preflight } else { step }
-        };
-        let furthest = self.run.nodes.iter().filter_map(|n| n.step).map(position).max();
-        let Some(step) = furthest else { return Vec::new() };
-
-        self.run_until = Some(step);
-        if !self.run.changes.is_empty() && !self.run.changes.is_verifying() {
-            return vec![Effect::Send(RunCommand::PauseChanges)];
-        }
-
-        let nodes = self.run.nodes.iter().map(|n| n.plan.name.clone()).collect();
-        vec![Effect::Send(RunCommand::RunUntil { nodes, step })]
-    }
-
-    /// Closes the screen for another run, which shows its plan first.
-    pub(crate) fn start(&mut self, request: impl Into<Request>) -> Vec<Effect> {
-        self.request = Arc::new(request.into());
-        vec![Effect::Exit(Exit::Requested)]
     }
 
     /// The current time, computed as the run's start time plus the time elapsed since. The screen
@@ -208,7 +145,7 @@ impl Context {
     /// file, so the plan of any other request cannot be saved.
     pub(crate) fn can_save_plan(&self) -> bool {
         self.capabilities.save
-            && *self.request == Request::default()
+            && *self.inputs.request == Request::default()
             && !self.run.plan_text.is_empty()
     }
 
@@ -221,7 +158,7 @@ impl Context {
     pub(crate) fn needs_review(&self) -> bool {
         let changes_machines =
             self.run.has_intent(Intent::Up) || self.run.has_intent(Intent::Reset);
-        changes_machines && !self.is_approved && !self.run.went
+        changes_machines && !self.inputs.is_approved && !self.run.went
     }
 
     /// Whether a student follows the lab, on any machines, and even in a replay.
@@ -237,12 +174,6 @@ impl Context {
             RunMode::Practice => MachineKind::Practice,
             RunMode::Replay(_) => self.run.machines(),
         }
-    }
-
-    /// Whether the checklist of a step shows a command only when the user asks for it.
-    pub(crate) fn hides_commands(&self) -> bool {
-        let chosen = self.run.by_hand.hides_commands.or(self.live.earlier.hides_commands);
-        self.is_lab() && chosen.unwrap_or(self.course.hides_commands)
     }
 
     pub fn selected(&self) -> Option<&NodeState> {
@@ -288,8 +219,8 @@ impl Context {
         if !self.running() {
             return self.run.ms;
         }
-        if let Some(replay) = &self.replay {
-            return self.run.ms.max(replay.run_ms());
+        if let Source::Replay { run_ms } = self.source {
+            return self.run.ms.max(run_ms);
         }
         self.clock_ms()
     }
@@ -328,31 +259,14 @@ impl Context {
         self.run.started.is_some() && !self.run.over && !self.engine_exited
     }
 
-    /// What the user has done in this lab, including this run.
-    pub fn lab_work(&self) -> LabWork {
-        self.live.earlier.clone().with(&self.run)
-    }
-
-    /// Whether the student has left a setup after Start, so that only Verify is still to do.
-    pub(crate) fn resumes_at_verify(&self) -> bool {
-        let has_done = |step| self.live.earlier.finished.iter().any(|(_, done)| *done == step);
-        self.is_lab() && has_done(Step::Start) && !has_done(Step::Verify)
-    }
-
-    /// How many practice machines there are, or will be.
-    pub(crate) fn machine_count(&self) -> usize {
-        const BY_DEFAULT: usize = 5;
-        self.practice_machines.unwrap_or(BY_DEFAULT)
-    }
-
     /// The schedule in this run's cluster file.
     pub(crate) fn backup_policy(&self) -> Option<&BackupPolicy> {
-        self.spec.as_ref()?.etcd.backup.as_ref()
+        self.inputs.spec.as_ref()?.etcd.backup.as_ref()
     }
 
     /// A path with `~` for the user's home directory.
     pub fn path(&self, path: &Path) -> String {
-        let relative = self.home.as_ref().and_then(|home| path.strip_prefix(home).ok());
+        let relative = self.computer.home.as_ref().and_then(|home| path.strip_prefix(home).ok());
         relative.map_or_else(|| path.display().to_string(), |rest| format!("~/{}", rest.display()))
     }
 
@@ -399,18 +313,6 @@ impl Context {
         Some(latest.filter(|latest| is_between && *latest < step).unwrap_or(step))
     }
 
-    /// The step at which an unfinished setup resumes: the first one that earlier sessions did not
-    /// finish on all nodes. `None` if they did not get past Certificates.
-    pub(crate) fn resumed_step(&self) -> Option<Step> {
-        let is_finished = |step: &Step| {
-            let mut names = self.run.nodes.iter().map(|node| node.plan.name.clone());
-            names.all(|name| self.live.earlier.finished.contains(&(name, *step)))
-        };
-        let is_setup = self.run.has_intent(Intent::Up) && self.run.changes.is_empty();
-        let unfinished = Step::BOOTSTRAP.into_iter().skip(1).find(|step| !is_finished(step))?;
-        (is_setup && unfinished > Step::Certificates).then_some(unfinished)
-    }
-
     /// Names the cluster in an advised command, quoted for a shell.
     pub fn cluster_arg(&self) -> String {
         self.run.cluster_argument().to_owned()
@@ -430,7 +332,7 @@ impl Context {
 
     /// Formats a time in the user's time zone, or in UTC if that is unknown.
     pub fn local_time(&self, time: jiff::Timestamp, style: TimeStyle) -> String {
-        local_time(time, self.offset.unwrap_or(Offset::UTC), style)
+        local_time(time, self.computer.offset.unwrap_or(Offset::UTC), style)
     }
 
     /// The local time `ms` milliseconds into the run, as `12:04:31`.
@@ -457,14 +359,7 @@ impl Context {
         self.expiry_at(self.run.certificates_end?, self.start_time()?)
     }
 
-    /// Like [`Self::certificate_expiry`], for the certificates that the members serve, and from now.
-    pub(crate) fn served_expiry(&self) -> Option<(String, i64)> {
-        // The date could reveal the cause of an exercise's fault.
-        let found = self.status_findings.as_ref().filter(|_| !self.live.hides_cause())?;
-        self.expiry_at(found.certificate_end_unix?, self.timestamp())
-    }
-
-    fn expiry_at(&self, end_unix: i64, now: jiff::Timestamp) -> Option<(String, i64)> {
+    pub(crate) fn expiry_at(&self, end_unix: i64, now: jiff::Timestamp) -> Option<(String, i64)> {
         let end = jiff::Timestamp::from_second(end_unix).ok()?;
         let days_left = end.duration_since(now).as_secs().div_euclid(86_400);
         Some((self.local_time(end, TimeStyle::DayAndYear), days_left))

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 pub use self::choice::Choice;
 pub(crate) use self::text_input::{compare_fingerprint, edit};
-use super::{Effect, Exit, JobError};
+use super::{Destination, Effect, Exit, HandOver, JobError};
 use crate::{
     app::confirmation::{self, Confirmation},
     cluster::{MemberName, Secret},
@@ -28,12 +28,13 @@ use crate::{
             keymap::Command,
             outline::{Control, Outline},
         },
-        lab::exercise::exam::ExamChoice,
+        lab::exercise::{self, exam::ExamChoice},
         model::{
             Model,
             job::{Artifact, CertificateFiles, Job},
+            pages::page,
         },
-        run::hand_over::HandOver,
+        run::hand_over,
     },
 };
 
@@ -471,10 +472,13 @@ fn submit_choice(model: &mut Model, kind: DialogKind, choice: Choice) -> Vec<Eff
         (DialogKind::OtherCa(offer), Choice::UseCertificates) => {
             vec![Effect::Job(Job::AdoptCertificates(offer))]
         }
-        (DialogKind::SkipWork(work), Choice::Skip) => work.start(model),
+        (DialogKind::SkipWork(work), Choice::Skip) => hand_over::start(model, work),
         (_, Choice::CreateCa) => {
             vec![Effect::Job(Job::SaveArtifact(Artifact::Files(CertificateFiles::NewCa)))]
         }
+        (_, Choice::StopOneByOne) => vec![Effect::Open(Destination::Drill { breaks_quorum: true })],
+        (_, Choice::InjectFault(fault)) => inject(model, Some(fault)),
+        (_, Choice::Surprise) => inject(model, None),
         (kind, _) => forward_answer(model, kind, choice),
     }
 }
@@ -497,8 +501,7 @@ fn submit_prompt(model: &mut Model, pending: Box<PendingPrompt>, choice: Choice)
 
 /// Passes the answer to the page that asked.
 fn forward_answer(model: &mut Model, kind: DialogKind, choice: Choice) -> Vec<Effect> {
-    let (page, cx) = model.current_page_mut();
-    page.on_answer(cx, kind, choice)
+    page!(mut model, on_answer(kind, choice))
 }
 
 /// Checks the typed name, and keeps the dialog open until it matches.
@@ -527,9 +530,9 @@ fn confirm_name(model: &mut Model, kind: DialogKind, name: String, input: Field)
 fn set_student(model: &mut Model, report: Option<PathBuf>, input: Field) -> Vec<Effect> {
     let typed = input.text();
     if typed.is_empty() {
-        model.student = None;
+        model.pages.wizard.welcome.student = None;
     } else if let Ok(student) = typed.parse() {
-        model.student = Some(student);
+        model.pages.wizard.welcome.student = Some(student);
     } else {
         model.notice =
             Some("Use letters, digits, spaces and .,'- for the name; at most 60.".to_owned());
@@ -541,7 +544,7 @@ fn set_student(model: &mut Model, report: Option<PathBuf>, input: Field) -> Vec<
         return Vec::new();
     }
 
-    match (report, model.student.clone()) {
+    match (report, model.pages.wizard.welcome.student.clone()) {
         (None, _) => forward_answer(model, DialogKind::Student { report: None }, Choice::Submit),
         (Some(path), Some(student)) => vec![Effect::Job(Job::SignReport { path, student })],
         (Some(_), None) => Vec::new(),
@@ -555,4 +558,12 @@ fn add_bookmark(model: &mut Model, name: &str) -> Vec<Effect> {
     }
     model.notice = Some(format!("\"{name}\" is now a chapter of the replay."));
     vec![Effect::Send(RunCommand::Bookmark(name.to_owned()))]
+}
+
+fn inject(model: &mut Model, fault: Option<&'static Exercise>) -> Vec<Effect> {
+    let effects = exercise::begin(&mut model.cx, &mut model.lab, fault);
+    if model.lab.fault().is_some() {
+        model.pages.cluster.dashboard.focus.reset();
+    }
+    effects
 }

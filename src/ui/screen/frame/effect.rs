@@ -1,9 +1,10 @@
 //! The screen's outputs.
 
-use super::Destination;
+use super::{Destination, EntryId, HandOver};
 use crate::{
     cluster::MemberName,
     event::Step,
+    logic::steps::Request,
     runtime::{
         engine::RunCommand,
         ssh::{prompt::Reply, shell::ShellAccount},
@@ -15,6 +16,13 @@ use crate::{
 pub enum Effect {
     /// Open a page. `update` handles this itself, so it never reaches the front end.
     Open(Destination),
+    /// Let quorate do this work, once the lab has agreed. `update` handles this too.
+    HandOver(HandOver),
+    /// Carry out an entry that the lab has added to a menu. `update` handles this too.
+    Choose(EntryId),
+    /// Close the screen for another run, which shows its plan first. `update` turns this into
+    /// [`Exit::Requested`].
+    Start(Box<Request>),
     /// Send a command to the engine.
     Send(RunCommand),
     /// Answer a waiting thread.
@@ -62,6 +70,12 @@ pub enum Effect {
     Exit(Exit),
 }
 
+impl Effect {
+    pub(crate) fn start(request: impl Into<Request>) -> Vec<Self> {
+        vec![Self::Start(Box::new(request.into()))]
+    }
+}
+
 /// A run to replay on top of the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplaySource {
@@ -93,9 +107,9 @@ pub enum Exit {
     AutomaticCheck,
     /// Repair what a check has found; the plan is shown first.
     Repair,
-    /// Carry out [`super::Context::request`]; the plan is shown first.
+    /// Carry out [`RunInputs::request`](super::RunInputs); the plan is shown first.
     Requested,
-    /// The user chose what to do next: [`super::Context::menu_choice`].
+    /// The user chose what to do next.
     MenuChoice,
     /// The terminal is gone, or the system asked quorate to exit.
     Terminated,

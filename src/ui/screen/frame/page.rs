@@ -8,122 +8,128 @@ use super::{
 };
 use crate::{
     event::Step,
-    ui::screen::{
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
-        },
-        lab::predictions::Topic,
-        wizard::order as wizard,
+    ui::screen::kit::{
+        key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
     },
 };
 
 /// Draws the bottom pane.
 pub(crate) type BottomPane = fn(&Context, &Theme, RowWriter<'_>);
 
-/// A page has its own state, and shares the [`Context`]. To open another page, it returns
-/// [`Effect::Open`]; pages never refer to each other. Every page is also a
-/// [`Form`](super::input::form::Form), which has its fields, list and buttons.
-pub(crate) trait Page: FormDriver {
+/// A page has its own state. It shares the [`Context`] with all pages, and an `S` with the pages of
+/// its folder. To open another page, it returns [`Effect::Open`]. Every page is also a
+/// [`Form`](super::Form), which has its fields, list and buttons.
+pub(crate) trait Page<S>: FormDriver<S> {
     /// The active key bindings, used for command dispatch, the hint line and the help. The
     /// form's keys always work; list them only to give them a label.
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint>;
+    fn key_hints(&self, cx: &Context, state: &S) -> Vec<KeyHint>;
 
     /// A one-sentence description of the current state.
-    fn status_line(&self, cx: &Context) -> String;
+    fn status_line(&self, cx: &Context, state: &S) -> String;
 
     /// Handles a command that [`Page::key_hints`] lists, except for those of the form.
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect>;
+    fn handle_command(&mut self, cx: &mut Context, state: &mut S, command: Command) -> Vec<Effect>;
 
     /// The page's question. With one, the page gets the wizard's frame instead of a headline and a
     /// bottom pane, and its sidebar is the frame's *Why*.
-    fn question(&self, _: &Context) -> Option<Question> {
+    fn question(&self, _: &Context, _: &S) -> Option<Question> {
         None
     }
 
     /// The cluster's state in a sentence, above the page.
-    fn headline(&self, _: &Context, _: &Theme, _width: usize) -> Vec<Line<'static>> {
+    fn headline(&self, _: &Context, _: &S, _: &Theme, _width: usize) -> Vec<Line<'static>> {
         Vec::new()
     }
 
-    /// One more line, below the headline.
-    fn note(&self, _: &Context) -> Option<String> {
-        None
-    }
-
     /// Draws the page into `parts.body`.
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer);
+    fn draw(&self, cx: &Context, state: &S, theme: &Theme, parts: &Parts, buf: &mut Buffer);
 
-    fn sidebar_title(&self, _: &Context) -> String {
+    fn sidebar_title(&self, _: &Context, _: &S) -> String {
         "Why".to_owned()
     }
 
     /// Whether spare room below the sidebar gets a picture of the cluster.
-    fn has_picture(&self, _: &Context) -> bool {
+    fn has_picture(&self, _: &Context, _: &S) -> bool {
         true
     }
 
-    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>);
+    fn draw_sidebar(&self, cx: &Context, state: &S, theme: &Theme, writer: &mut RowWriter<'_>);
 
     /// Called when the page becomes the current one.
-    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
+    fn on_open(&mut self, _: &mut Context, _: &mut S) -> Vec<Effect> {
         Vec::new()
     }
 
     /// Called when the user answers a dialog that this page opened. Closing the dialog that starts
     /// a run counts as [`Choice::Cancel`].
-    fn on_answer(&mut self, _: &mut Context, _: DialogKind, _: Choice) -> Vec<Effect> {
+    fn on_answer(&mut self, _: &mut Context, _: &mut S, _: DialogKind, _: Choice) -> Vec<Effect> {
         Vec::new()
     }
 
     /// Called when the user clicks on a node's row.
-    fn select_node(&mut self, cx: &mut Context, index: usize) {
+    fn select_node(&mut self, cx: &mut Context, _: &mut S, index: usize) {
         cx.pick_node(index);
     }
 
     /// Whether Enter would change a machine or a certificate without showing a plan or dialog
     /// first. If so, a mouse click cannot act as Enter, except on practice machines.
-    fn enter_changes_machines(&self, _: &Context) -> bool {
+    fn enter_changes_machines(&self, _: &Context, _: &S) -> bool {
         false
     }
 
     /// The steps shown in the header.
-    fn breadcrumbs(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
-        if wizard::is_open(cx) { wizard::breadcrumbs(cx) } else { breadcrumbs::for_run(cx) }
+    fn breadcrumbs(&self, cx: &Context, _: &S) -> Vec<(StepStatus, &'static str)> {
+        breadcrumbs::for_run(cx)
     }
 
     /// The step whose lesson `w` opens; `None` if the page has no lessons.
-    fn lesson(&self, _: &Context) -> Option<Step> {
+    fn lesson(&self, _: &Context, _: &S) -> Option<Step> {
         None
     }
 
     /// Whether the page itself shows the beginning of its lesson, which a sidebar would repeat.
-    fn shows_lesson(&self, _: &Context) -> bool {
+    fn shows_lesson(&self, _: &Context, _: &S) -> bool {
         false
     }
 
     /// The step whose commands `x` shows; `None` for all commands that have run.
-    fn commands_step(&self, _: &Context) -> Option<Step> {
-        None
-    }
-
-    /// What a student can predict on this page.
-    fn prediction_topic(&self, _: &Context) -> Option<Topic> {
+    fn commands_step(&self, _: &Context, _: &S) -> Option<Step> {
         None
     }
 
     /// Whether the page lays out the whole window itself, without sidebar and bottom pane.
-    fn fills_window(&self, _: &Context) -> bool {
+    fn fills_window(&self, _: &Context, _: &S) -> bool {
         false
     }
 
     /// The pane below the page in a tall window; `None` gives the page the full height.
-    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
+    fn bottom_pane(&self, _: &Context, _: &S) -> Option<BottomPane> {
         None
     }
 
     /// Handles pasted text, or a line that was typed where no field takes it. Returns `None` to
     /// leave the text to the field that has the focus.
-    fn on_paste(&mut self, _: &mut Context, _: &str) -> Option<Vec<Effect>> {
+    fn on_paste(&mut self, _: &mut Context, _: &mut S, _: &str) -> Option<Vec<Effect>> {
         None
     }
 }
+
+/// Declares a folder's `Pages`, which has a field for each. `$state` is what they share.
+macro_rules! pages {
+    ($state:ty; $($id:ident => $field:ident: $page:ty,)+) => {
+        #[derive(Debug, Default)]
+        pub struct Pages { $(pub $field: $page,)+ }
+
+        impl Pages {
+            /// `None` if another folder has the page.
+            pub(crate) fn get(&self, id: PageId) -> Option<&dyn Page<$state>> {
+                match id { $(PageId::$id => Some(&self.$field),)+ _ => None }
+            }
+
+            pub(crate) fn get_mut(&mut self, id: PageId) -> Option<&mut dyn Page<$state>> {
+                match id { $(PageId::$id => Some(&mut self.$field),)+ _ => None }
+            }
+        }
+    };
+}
+pub(crate) use pages;

@@ -3,7 +3,9 @@
 pub mod exam;
 pub mod help;
 
-use super::repair_shell;
+use std::sync::Arc;
+
+use super::{LabState, repair_shell};
 use crate::{
     base::units,
     cluster::MemberName,
@@ -15,7 +17,7 @@ use crate::{
         },
         training::{
             course::Course,
-            exercise::{Exercise, Placeholders, Progress},
+            exercise::{Exercise, Progress},
         },
     },
     runtime::{
@@ -23,9 +25,9 @@ use crate::{
         history::exercises::{Ending, ExerciseRecord, repaired_by},
     },
     ui::screen::{
-        cluster::live,
         frame::{Context, Destination, Effect, JobError, PageId},
         model::job::Job,
+        run::polls,
     },
 };
 
@@ -99,17 +101,32 @@ impl Attempt {
     pub fn hides_cause(&self) -> bool {
         self.exercise.is_fault() && self.record.help_for(None) < Some(Hint::Line)
     }
+
+    /// What to do about this fault, until the user asks for help.
+    pub(super) fn task(&self, cx: &Context) -> &'static str {
+        match self.phase {
+            Phase::SettingUp | Phase::AwaitingSymptom { .. } => {
+                "Breaking it now. It takes a moment to show."
+            }
+            Phase::Running if polls::if_unhealthy(cx).is_none() => {
+                "Asking the members how they are."
+            }
+            Phase::Running | Phase::Grading | Phase::BringingBack => {
+                "Find out what is wrong: s opens a shell there. Press h for help."
+            }
+        }
+    }
 }
 
 /// The exercises that work on these machines, though some only if they may be broken.
-pub fn offered(cx: &Context) -> impl Iterator<Item = &'static Exercise> + use<> {
-    let has_root = !cx.is_rootless;
+pub fn offered(cx: &Context, lab: &LabState) -> impl Iterator<Item = &'static Exercise> + use<> {
+    let has_root = !cx.computer.is_rootless;
     let version = cx.version();
     // An exam removes etcd from its nodes, so the version can be unknown. That must not hide any
     // exercise.
-    let is_unknown = cx.live.is_set_aside_for_exam() && version.is_none();
+    let is_unknown = lab.is_set_aside_for_exam() && version.is_none();
     let nodes = cx.run.nodes.len();
-    cx.course.exercises.iter().filter(move |exercise| {
+    cx.inputs.course.exercises.iter().filter(move |exercise| {
         let has_nodes = !exercise.is_exam() || exercise.node_count() <= nodes;
         has_nodes
             && exercise.works_with(has_root, if is_unknown { exercise.min_etcd } else { version })
@@ -117,21 +134,25 @@ pub fn offered(cx: &Context) -> impl Iterator<Item = &'static Exercise> + use<> 
 }
 
 /// Why no exercise can begin now.
-pub fn obstacle(cx: &Context) -> Option<&'static str> {
-    match &cx.live.exercise {
+pub fn obstacle(cx: &Context, lab: &LabState) -> Option<&'static str> {
+    match &lab.exercise {
         Some(attempt) if attempt.exercise.is_fault() => Some("Repair the current fault first."),
         Some(attempt) if attempt.exercise.is_exam() => {
             Some("Hand the exam in first, or give it up.")
         }
-        None if cx.live.awaits_check => Some("Your lab's cluster is back. Press Esc to check it."),
+        None if lab.awaits_check => Some("Your lab's cluster is back. Press Esc to check it."),
         Some(_) => Some("An exercise is in progress. Finish it, or give it up under Exercises."),
-        None => live::if_unhealthy(cx).map(|_| "An exercise needs a healthy cluster."),
+        None => polls::if_unhealthy(cx).map(|_| "An exercise needs a healthy cluster."),
     }
 }
 
 /// Sets an exercise up on random members. Without `exercise`, picks a fault as a surprise.
-pub(crate) fn begin(cx: &mut Context, exercise: Option<&'static Exercise>) -> Vec<Effect> {
-    if let Some(obstacle) = obstacle(cx) {
+pub(crate) fn begin(
+    cx: &mut Context,
+    lab: &mut LabState,
+    exercise: Option<&'static Exercise>,
+) -> Vec<Effect> {
+    if let Some(obstacle) = obstacle(cx, lab) {
         cx.notice = Some(obstacle.to_owned());
         return Vec::new();
     }
@@ -139,7 +160,7 @@ pub(crate) fn begin(cx: &mut Context, exercise: Option<&'static Exercise>) -> Ve
     // The moment of a key press is random enough.
     let mut seed = usize::try_from(cx.now.as_millis()).unwrap_or_default();
     let is_surprise = exercise.is_none();
-    let mut faults = offered(cx).filter(|exercise| exercise.is_fault()).collect();
+    let mut faults = offered(cx, lab).filter(|exercise| exercise.is_fault()).collect();
     let Some(exercise) = exercise.or_else(|| take_random(&mut faults, &mut seed)) else {
         return Vec::new();
     };
@@ -149,8 +170,8 @@ pub(crate) fn begin(cx: &mut Context, exercise: Option<&'static Exercise>) -> Ve
     let id = ExerciseId { name: exercise.name.to_owned(), is_surprise, is_tutorial };
     let record = ExerciseRecord::new(id, exercise.title.clone(), nodes, cx.timestamp());
     let attempt = Attempt { exercise, record, phase: Phase::SettingUp, grade: None };
-    cx.live.exercise = Some(attempt.clone());
-    cx.live.last_result = None;
+    lab.exercise = Some(attempt.clone());
+    lab.last_result = None;
 
     let kind = if is_tutorial { "Exercise" } else { "Fault" };
     let bookmark = RunCommand::Bookmark(format!("{kind}: {}", exercise.title));
@@ -177,16 +198,20 @@ fn take_random<T>(items: &mut Vec<T>, seed: &mut usize) -> Option<T> {
     Some(items.remove(index))
 }
 
-pub(crate) fn on_report(cx: &mut Context, report: ExerciseReport) -> Vec<Effect> {
+pub(crate) fn on_report(
+    cx: &mut Context,
+    lab: &mut LabState,
+    report: ExerciseReport,
+) -> Vec<Effect> {
     match report {
-        ExerciseReport::SetUp(Ok(())) => return on_set_up(cx),
-        ExerciseReport::SetUp(Err(error)) => fail(cx, error.as_str()),
+        ExerciseReport::SetUp(Ok(())) => return on_set_up(cx, lab),
+        ExerciseReport::SetUp(Err(error)) => fail(cx, lab, error.as_str()),
         ExerciseReport::Checked { exercise, node, progress } => {
-            return on_checked(cx, exercise, &node, progress.as_ref());
+            return on_checked(cx, lab, exercise, &node, progress.as_ref());
         }
-        ExerciseReport::Graded(result) => return exam::on_graded(cx, result),
-        ExerciseReport::CleanedUp(result) if exam::is_bringing_back(cx) => {
-            return exam::on_brought_back(cx, result);
+        ExerciseReport::Graded(result) => return exam::on_graded(cx, lab, result),
+        ExerciseReport::CleanedUp(result) if exam::is_bringing_back(lab) => {
+            return exam::on_brought_back(cx, lab, result);
         }
         ExerciseReport::CleanedUp(Ok(())) => {}
         ExerciseReport::CleanedUp(Err(error)) => {
@@ -198,45 +223,46 @@ pub(crate) fn on_report(cx: &mut Context, report: ExerciseReport) -> Vec<Effect>
 
 fn on_checked(
     cx: &mut Context,
+    lab: &mut LabState,
     exercise: &Exercise,
     node: &MemberName,
     progress: Option<&Progress>,
 ) -> Vec<Effect> {
-    let is_for_open_shell = repair_shell::on_probed(cx, exercise, node, progress);
+    let is_for_open_shell = repair_shell::on_probed(lab, exercise, node, progress);
     let Some(progress) = progress else { return Vec::new() };
-    if !is_for_open_shell || cx.live.tutorial().is_none() {
+    if !is_for_open_shell || lab.tutorial().is_none() {
         return Vec::new();
     }
 
     let mut effects = Vec::new();
-    if repair_shell::finding(cx).is_some() {
-        effects.extend(record_mistake(cx, progress));
+    if repair_shell::finding(lab).is_some() {
+        effects.extend(record_mistake(cx, lab, progress));
     }
-    effects.extend(on_steps_passed(cx, progress.passed));
+    effects.extend(on_steps_passed(cx, lab, progress.passed));
     effects
 }
 
-fn fail(cx: &mut Context, reason: &str) {
+fn fail(cx: &mut Context, lab: &mut LabState, reason: &str) {
     // The members were stopped, and are starting again.
-    cx.live.awaits_check = cx.live.exam().is_some();
-    cx.live.exercise = None;
+    lab.awaits_check = lab.exam().is_some();
+    lab.exercise = None;
     cx.notice = Some(format!("Not started: {reason}."));
 }
 
-fn on_set_up(cx: &mut Context) -> Vec<Effect> {
-    let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
+fn on_set_up(cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
+    let Some(attempt) = &mut lab.exercise else { return Vec::new() };
     if attempt.exercise.is_fault() {
         attempt.phase = Phase::AwaitingSymptom { polls: 0 };
         return Vec::new();
     }
     attempt.phase = Phase::Running;
-    if cx.page == PageId::Exercises { resume(cx) } else { Vec::new() }
+    if cx.page == PageId::Exercises { resume(cx, lab) } else { Vec::new() }
 }
 
 /// Opens the page for the exercise: the Cluster page for a fault, or else a shell on its first
 /// node.
-pub(crate) fn resume(cx: &mut Context) -> Vec<Effect> {
-    let Some(attempt) = &cx.live.exercise else { return Vec::new() };
+pub(crate) fn resume(cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
+    let Some(attempt) = &lab.exercise else { return Vec::new() };
     if attempt.exercise.is_fault() {
         return vec![Effect::Open(Destination::Page(PageId::Cluster))];
     }
@@ -250,16 +276,16 @@ pub(crate) fn resume(cx: &mut Context) -> Vec<Effect> {
 }
 
 /// Whether the selected node has a tutorial or an exam to work on.
-pub(crate) fn has_tutorial_on_selected(cx: &Context) -> bool {
-    let Some(attempt) = cx.live.tutorial().or(cx.live.exam()) else { return false };
+pub(crate) fn has_tutorial_on_selected(cx: &Context, lab: &LabState) -> bool {
+    let Some(attempt) = lab.tutorial().or(lab.exam()) else { return false };
     let Some(node) = cx.selected() else { return false };
     !attempt.is_setting_up() && attempt.record.nodes.contains(&node.plan.name)
 }
 
 /// Applies `action` to the exercise, and logs it.
-fn record(cx: &mut Context, action: &ExerciseAction) -> Option<Effect> {
+fn record(cx: &Context, lab: &mut LabState, action: &ExerciseAction) -> Option<Effect> {
     let time = cx.timestamp();
-    let record = &mut cx.live.exercise.as_mut()?.record;
+    let record = &mut lab.exercise.as_mut()?.record;
     record.apply(action, time);
 
     // The end of an exercise and a failed setup are logged for each of its nodes, as the setup is.
@@ -288,80 +314,80 @@ fn run_event(id: &ExerciseId, node: &MemberName, action: &ExerciseAction) -> Run
 }
 
 /// Logs what a failing check has found, unless this run has it already.
-fn record_mistake(cx: &Context, progress: &Progress) -> Option<Effect> {
+fn record_mistake(cx: &Context, lab: &LabState, progress: &Progress) -> Option<Effect> {
     let (node, reason) = progress.finding.clone()?;
-    let name = cx.live.exercise.as_ref()?.record.id.name.clone();
+    let name = lab.exercise.as_ref()?.record.id.name.clone();
     let mistake = Mistake::new(node, Work::Exercise { name, step: Some(progress.passed) }, reason);
     let is_new = !cx.run.by_hand.mistakes.contains(&mistake);
     is_new.then(|| Effect::Send(RunCommand::Record(vec![mistake.into()])))
 }
 
-fn on_steps_passed(cx: &mut Context, passed: usize) -> Vec<Effect> {
-    let Some(attempt) = cx.live.tutorial() else { return Vec::new() };
+fn on_steps_passed(cx: &mut Context, lab: &mut LabState, passed: usize) -> Vec<Effect> {
+    let Some(attempt) = lab.tutorial() else { return Vec::new() };
     let steps = attempt.record.steps_passed..passed;
     let is_done = passed == attempt.exercise.steps.len();
     let mut effects: Vec<_> =
-        steps.filter_map(|step| record(cx, &ExerciseAction::StepPassed { step })).collect();
+        steps.filter_map(|step| record(cx, lab, &ExerciseAction::StepPassed { step })).collect();
     if is_done {
-        effects.extend(end_with(cx, &ExerciseAction::DoneByHand));
+        effects.extend(end_with(cx, lab, &ExerciseAction::DoneByHand));
     }
     effects
 }
 
 /// Ends a fault if a poll finds the cluster healthy again: no run has repaired it, so the user has.
-pub(crate) fn on_poll(cx: &mut Context, is_healthy: bool) -> Vec<Effect> {
-    let fault = cx.live.exercise.as_mut().filter(|attempt| attempt.exercise.is_fault());
+pub(crate) fn on_poll(cx: &mut Context, lab: &mut LabState, is_healthy: bool) -> Vec<Effect> {
+    let fault = lab.exercise.as_mut().filter(|attempt| attempt.exercise.is_fault());
     let Some(attempt) = fault else { return Vec::new() };
     match (attempt.phase, is_healthy) {
         (Phase::AwaitingSymptom { .. }, false) => attempt.phase = Phase::Running,
         (Phase::AwaitingSymptom { polls: MAX_POLLS_WITHOUT_SYMPTOM }, true) => {
-            let failed = record(cx, &ExerciseAction::SetupFailed);
-            fail(cx, "the fault had no effect");
+            let failed = record(cx, lab, &ExerciseAction::SetupFailed);
+            fail(cx, lab, "the fault had no effect");
             return Vec::from_iter(failed);
         }
         (Phase::AwaitingSymptom { polls }, true) => {
             attempt.phase = Phase::AwaitingSymptom { polls: polls + 1 };
         }
-        (Phase::Running, true) => return end_with(cx, &ExerciseAction::DoneByHand),
+        (Phase::Running, true) => return end_with(cx, lab, &ExerciseAction::DoneByHand),
         _ => {}
     }
     Vec::new()
 }
 
 /// Forgets the exercises of earlier runs if the machines have been replaced since.
-pub(crate) fn on_surveyed(cx: &mut Context) {
+pub(crate) fn on_surveyed(cx: &mut Context, lab: &mut LabState) {
     let mut surveys = cx.run.nodes.iter().map(|node| node.seen.as_ref());
     if surveys.all(|seen| seen.is_some_and(|seen| seen.there.is_empty())) {
-        let earlier = std::mem::take(&mut cx.live.earlier);
-        cx.live.exercise = None;
-        cx.live.history.clear();
+        let earlier = std::mem::take(&mut lab.earlier);
+        lab.exercise = None;
+        lab.history.clear();
         // If the student quit before the first step, the machines are bare, but the lab is not new.
         if earlier.finished.is_empty() {
-            cx.live.earlier.first_answers = earlier.first_answers;
+            Arc::make_mut(&mut lab.earlier).first_answers.clone_from(&earlier.first_answers);
         }
     }
 }
 
 /// Ends a fault from an earlier run if this one has succeeded.
-pub(crate) fn on_verdict(cx: &mut Context) -> Vec<Effect> {
+pub(crate) fn on_verdict(cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
     let end = cx.succeeded().then(|| (Ending::Done(repaired_by(&cx.run)), cx.timestamp()));
-    if let Some(attempt) = cx.live.exercise.as_mut().filter(|attempt| attempt.exercise.is_fault()) {
+    if let Some(attempt) = lab.exercise.as_mut().filter(|attempt| attempt.exercise.is_fault()) {
         attempt.record.end = end;
     }
-    finish(cx)
+    finish(lab)
 }
 
-pub(crate) fn give_up(cx: &mut Context) -> Vec<Effect> {
-    end_with(cx, &ExerciseAction::GivenUp)
+pub(crate) fn give_up(cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
+    end_with(cx, lab, &ExerciseAction::GivenUp)
 }
 
-fn end_with(cx: &mut Context, action: &ExerciseAction) -> Vec<Effect> {
-    record(cx, action).into_iter().chain(finish(cx)).collect()
+fn end_with(cx: &mut Context, lab: &mut LabState, action: &ExerciseAction) -> Vec<Effect> {
+    record(cx, lab, action).into_iter().chain(finish(lab)).collect()
 }
 
 /// Moves an exercise that has ended into the history, and cleans up after it.
-fn finish(cx: &mut Context) -> Vec<Effect> {
-    let ended = cx.live.exercise.take_if(|attempt| attempt.record.end.is_some());
+fn finish(lab: &mut LabState) -> Vec<Effect> {
+    let ended = lab.exercise.take_if(|attempt| attempt.record.end.is_some());
     let Some(attempt) = ended else { return Vec::new() };
     let Some((ending, ended_at)) = attempt.record.end else { return Vec::new() };
 
@@ -376,8 +402,8 @@ fn finish(cx: &mut Context) -> Vec<Effect> {
         }
         Ending::Done(_) => (format!("Repaired {}", ending.label()), "fault"),
     };
-    cx.live.last_result = Some(format!("{result} after {took}. The {subject}: {title}."));
-    cx.live.history.push(attempt.record.clone());
+    lab.last_result = Some(format!("{result} after {took}. The {subject}: {title}."));
+    lab.history.push(attempt.record.clone());
 
     let mut effects = vec![Effect::Send(RunCommand::Bookmark(result))];
     // An exam is cleaned up before it ends.
@@ -385,24 +411,4 @@ fn finish(cx: &mut Context) -> Vec<Effect> {
         effects.push(Effect::Job(Job::Exercise(ExerciseJob::CleanUp(attempt))));
     }
     effects
-}
-
-/// Fills in the names and addresses for a shell on `node`.
-pub fn fill(cx: &Context, node: &MemberName, text: &str) -> String {
-    let members: Vec<_> =
-        cx.run.nodes.iter().map(|member| (&member.plan.name, member.plan.address)).collect();
-    Placeholders::new(node, &members, cx.version()).fill(text)
-}
-
-/// What to do about the fault in progress, until the user asks for help.
-pub fn status_line(cx: &Context) -> Option<&'static str> {
-    Some(match cx.live.fault()?.phase {
-        Phase::SettingUp | Phase::AwaitingSymptom { .. } => {
-            "Breaking it now. It takes a moment to show."
-        }
-        Phase::Running if live::if_unhealthy(cx).is_none() => "Asking the members how they are.",
-        Phase::Running | Phase::Grading | Phase::BringingBack => {
-            "Find out what is wrong: s opens a shell there. Press h for help."
-        }
-    })
 }

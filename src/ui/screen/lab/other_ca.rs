@@ -1,6 +1,7 @@
 //! Notices that a user who does Certificates by hand copies the files of another CA, and offers to
 //! set up the cluster with those.
 
+use super::LabState;
 use crate::{
     cluster::MemberName,
     event::{Step, state::NodeState},
@@ -22,35 +23,39 @@ pub struct State {
 }
 
 /// Called after each message, with the node on which the user is doing Certificates by hand.
-pub(crate) fn watch(cx: &mut Context, node: Option<&MemberName>) -> Option<Effect> {
-    if cx.other_ca.node.as_ref() != node {
-        cx.other_ca = State { node: node.cloned(), ..State::default() };
+pub(crate) fn watch(
+    cx: &mut Context,
+    lab: &mut LabState,
+    node: Option<&MemberName>,
+) -> Option<Effect> {
+    if lab.other_ca.node.as_ref() != node {
+        lab.other_ca = State { node: node.cloned(), ..State::default() };
     }
     let node = node?;
-    if !can_ask(cx) {
+    if !can_ask(cx, lab) {
         return None;
     }
 
     let tasks = cx.run.node(node)?.tasks.iter();
     let open = tasks.filter(|task| task.plan.id.step == Step::Certificates && !task.holds);
     let output: Vec<_> = open.flat_map(|task| task.says.clone()).collect();
-    if output.is_empty() || output == cx.other_ca.probe_output {
+    if output.is_empty() || output == lab.other_ca.probe_output {
         return None;
     }
-    cx.other_ca.probe_output = output;
+    lab.other_ca.probe_output = output;
     Some(Effect::Job(Job::FindOtherCa(node.clone())))
 }
 
 /// Once a member has started, another CA is a change that needs a plan.
-fn can_ask(cx: &Context) -> bool {
+fn can_ask(cx: &Context, lab: &LabState) -> bool {
     let has_started = |node: &NodeState| node.is_past(Step::Start);
     let is_new =
         !cx.run.was_running && cx.run.changes.is_empty() && !cx.run.nodes.iter().any(has_started);
-    is_new && cx.capabilities.fetch && cx.running() && !cx.other_ca.has_asked
+    is_new && cx.capabilities.fetch && cx.running() && !lab.other_ca.has_asked
 }
 
-pub(crate) fn on_found(cx: &mut Context, found: Box<Offer>) {
-    if cx.other_ca.node.is_none() || !can_ask(cx) {
+pub(crate) fn on_found(cx: &mut Context, lab: &mut LabState, found: Box<Offer>) {
+    if lab.other_ca.node.is_none() || !can_ask(cx, lab) {
         return;
     }
     if let Some(failure) = offer::failures(&found).first() {
@@ -60,7 +65,7 @@ pub(crate) fn on_found(cx: &mut Context, found: Box<Offer>) {
         ));
         return;
     }
-    cx.other_ca.has_asked = true;
+    lab.other_ca.has_asked = true;
     cx.dialogs.push_back(Dialog::Choose { kind: DialogKind::OtherCa(found), selected: 0 });
 }
 

@@ -5,3 +5,15 @@ pub mod by_hand;
 pub mod disposable;
 pub mod drill;
 pub mod exercises;
+
+use super::LabState;
+use crate::ui::screen::frame::{Page, PageId, pages};
+
+pages! {
+    LabState;
+    Building => building: building::Building,
+    Disposable => disposable: disposable::Disposable,
+    ByHand => by_hand: by_hand::ByHand,
+    Drill => drill: drill::Drill,
+    Exercises => exercises: exercises::Exercises,
+}

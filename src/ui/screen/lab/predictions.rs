@@ -10,6 +10,10 @@ mod observe;
 pub(crate) mod view;
 
 pub(crate) use self::observe::on_script_ended;
+use super::{
+    LabState,
+    pages::{by_hand::ByHand, drill},
+};
 use crate::{
     event::Step,
     logic::{
@@ -19,9 +23,9 @@ use crate::{
     },
     runtime::engine::RunCommand,
     ui::screen::{
-        frame::{Context, Effect},
+        frame::{Context, Effect, PageId, Source},
         kit::{key_hint::KeyHint, keymap::Command},
-        model::Model,
+        run::pages::guided::Guided,
     },
 };
 
@@ -64,24 +68,52 @@ impl Topic {
     }
 }
 
+/// What a student can predict on the current page.
+pub(crate) fn topic(
+    cx: &Context,
+    lab: &LabState,
+    guided: &Guided,
+    by_hand: &ByHand,
+) -> Option<Topic> {
+    match cx.page {
+        PageId::Guided => {
+            Some(Topic::Setup { step: guided.step(cx), is_running: guided.is_running(cx) })
+        }
+        PageId::ByHand => by_hand.open_step(cx).map(Topic::Shell),
+        PageId::Drill => Some(Topic::Drill { down_after_stop: drill::down_after_stop(cx) }),
+        // Verify, the last step of a setup, ends on this page, so its result is shown here.
+        PageId::Cluster => {
+            let has_moved_on =
+                cx.run.was_unhealthy || cx.run.drill.is_some() || lab.last_result.is_some();
+            (cx.succeeded() && !has_moved_on)
+                .then_some(Topic::Setup { step: Step::Verify, is_running: false })
+        }
+        _ => None,
+    }
+}
+
 /// Asks the question that is due, or observes the answer to the last one.
-pub(crate) fn advance(model: &mut Model) -> Option<Effect> {
-    if !can_ask(model) || model.predicting != State::Idle {
+pub(crate) fn advance(
+    cx: &mut Context,
+    lab: &mut LabState,
+    topic: Option<Topic>,
+) -> Option<Effect> {
+    if !can_ask(cx) || lab.predicting != State::Idle {
         return None;
     }
-    let last = model.run.predictions.all().last();
+    let last = cx.run.predictions.all().last();
     if last.is_some_and(Prediction::is_pending) {
-        return observe::advance(&mut model.cx);
+        return observe::advance(cx, lab);
     }
-    let due = due_question(model)?;
+    let due = due_question(cx, lab, topic?)?;
     let is_asked = last.is_some_and(|last| !last.has_begun && last.question == due);
-    (!is_asked).then(|| ask(&mut model.cx, due))
+    (!is_asked).then(|| ask(lab, due))
 }
 
 /// An answer from an earlier visit stays, because the student has read the lesson since.
-fn ask(cx: &mut Context, question: AskedQuestion) -> Effect {
-    cx.predicting = State::Recording;
-    let mut answers = cx.live.earlier.first_answers.iter();
+fn ask(lab: &mut LabState, question: AskedQuestion) -> Effect {
+    lab.predicting = State::Recording;
+    let mut answers = lab.earlier.first_answers.iter();
     let earlier = answers.find_map(|((step, _), answer)| {
         (*step == question.step && question.answers.contains(answer)).then_some(answer)
     });
@@ -91,11 +123,11 @@ fn ask(cx: &mut Context, question: AskedQuestion) -> Effect {
 }
 
 fn can_ask(cx: &Context) -> bool {
-    cx.is_lab() && cx.capabilities.refresh && cx.replay.is_none() && cx.accepts_commands()
+    cx.is_lab() && cx.capabilities.refresh && !cx.is_replay() && cx.accepts_commands()
 }
 
 fn is_recording(cx: &Context) -> bool {
-    cx.is_export || cx.replay.is_some()
+    cx.source == Source::Export || cx.is_replay()
 }
 
 /// Whether a replay or export hides unanswered questions about `step`. It does once one question
@@ -107,34 +139,33 @@ fn hides_open_question(cx: &Context, step: Step) -> bool {
     is_recording(cx) && cx.run.predictions.all().iter().any(is_answered)
 }
 
-fn record(cx: &mut Context, event: PredictionEvent) -> Effect {
-    cx.predicting = State::Recording;
+fn record(lab: &mut LabState, event: PredictionEvent) -> Effect {
+    lab.predicting = State::Recording;
     Effect::Send(RunCommand::Record(vec![event.into()]))
 }
 
 /// Called when a prediction's record has come back from the log.
-pub(crate) fn on_recorded(cx: &mut Context, event: &PredictionEvent) {
+pub(crate) fn on_recorded(lab: &mut LabState, event: &PredictionEvent) {
     // Recording the student's answer does not set `State::Recording`, so it must not reset the
     // state.
     if !matches!(event, PredictionEvent::Predicted { .. }) {
-        cx.predicting = State::Idle;
+        lab.predicting = State::Idle;
     }
 }
 
 /// The question about what the current page offers to do next.
-fn due_question(model: &Model) -> Option<AskedQuestion> {
-    let topic = model.current_page().prediction_topic(model)?;
+fn due_question(cx: &Context, lab: &LabState, topic: Topic) -> Option<AskedQuestion> {
     let down = match topic {
         Topic::Drill { down_after_stop } => down_after_stop?,
         Topic::Setup { is_running: true, .. } => return None,
         Topic::Setup { step, .. } | Topic::Shell(step) => {
-            if !is_first_setup(model) || has_begun(model, step) {
+            if !is_first_setup(cx) || has_begun(cx, lab, step) {
                 return None;
             }
             0
         }
     };
-    Some(model.course.prediction(topic.step(), down)?.ask(down, model.run.nodes.len()))
+    Some(cx.inputs.course.prediction(topic.step(), down)?.ask(down, cx.run.nodes.len()))
 }
 
 fn is_first_setup(cx: &Context) -> bool {
@@ -143,10 +174,10 @@ fn is_first_setup(cx: &Context) -> bool {
 }
 
 /// Whether it is too late to predict the outcome of `step`.
-fn has_begun(cx: &Context, step: Step) -> bool {
+fn has_begun(cx: &Context, lab: &LabState, step: Step) -> bool {
     let run = &cx.run;
     let has_outcome = run.nodes.iter().any(|node| node.outcome(step).is_some());
-    let was_done_earlier = cx.live.earlier.finished.iter().any(|(_, done)| *done == step);
+    let was_done_earlier = lab.earlier.finished.iter().any(|(_, done)| *done == step);
     let mut predictions = run.predictions.all().iter();
     let was_asked =
         predictions.any(|prediction| prediction.has_begun && prediction.question.step == step);
@@ -155,19 +186,21 @@ fn has_begun(cx: &Context, step: Step) -> bool {
 
 /// The predictions to show on the current page: the last one with an observed result, and the next
 /// one, which has no result yet.
-pub(crate) fn shown(model: &Model) -> (Option<&Prediction>, Option<&Prediction>) {
-    let Some(topic @ (Topic::Setup { .. } | Topic::Drill { .. })) =
-        model.current_page().prediction_topic(model)
-    else {
+pub(crate) fn shown<'a>(
+    cx: &'a Context,
+    lab: &LabState,
+    topic: Option<Topic>,
+) -> (Option<&'a Prediction>, Option<&'a Prediction>) {
+    let Some(topic @ (Topic::Setup { .. } | Topic::Drill { .. })) = topic else {
         return (None, None);
     };
     let step = topic.step();
-    let drill = if step == Step::Drill { model.run.drill.as_ref() } else { None };
+    let drill = if step == Step::Drill { cx.run.drill.as_ref() } else { None };
     if drill.is_some_and(|drill| drill.ended) {
         return (None, None);
     }
 
-    let newest_first = model.run.predictions.all().iter().rev();
+    let newest_first = cx.run.predictions.all().iter().rev();
     let mut of_step =
         newest_first.take_while(|prediction| prediction.question.step == step).peekable();
     let next = of_step.next_if(|prediction| !prediction.has_begun || prediction.is_pending());
@@ -178,21 +211,26 @@ pub(crate) fn shown(model: &Model) -> (Option<&Prediction>, Option<&Prediction>)
     let result = result
         .filter(|prediction| prediction.observed.is_some() && prediction.question.down == down);
 
-    (result, next.filter(|next| is_visible(model, next)))
+    (result, next.filter(|next| is_visible(cx, lab, topic, next)))
 }
 
 /// An unanswered question is hidden once it is no longer due, as when a drill no longer offers its
 /// stop.
-fn is_visible(model: &Model, prediction: &Prediction) -> bool {
+fn is_visible(cx: &Context, lab: &LabState, topic: Topic, prediction: &Prediction) -> bool {
     if prediction.predicted.is_some() {
         return true;
     }
     let question = &prediction.question;
-    due_question(model).as_ref() == Some(question) && !hides_open_question(model, question.step)
+    due_question(cx, lab, topic).as_ref() == Some(question)
+        && !hides_open_question(cx, question.step)
 }
 
-fn open_question(model: &Model) -> Option<&AskedQuestion> {
-    let open = shown(model).1.filter(|next| can_ask(model) && next.is_open())?;
+fn open_question<'a>(
+    cx: &'a Context,
+    lab: &LabState,
+    topic: Option<Topic>,
+) -> Option<&'a AskedQuestion> {
+    let open = shown(cx, lab, topic).1.filter(|next| can_ask(cx) && next.is_open())?;
     Some(&open.question)
 }
 
@@ -203,17 +241,17 @@ pub(crate) fn open_about(cx: &Context, step: Step) -> Option<&AskedQuestion> {
 }
 
 /// Whether a question about `step` is waiting for its answer, which the page must not give away.
-pub(crate) fn awaits_answer(cx: &Context, step: Step) -> bool {
+pub(crate) fn awaits_answer(cx: &Context, lab: &LabState, step: Step) -> bool {
     let last = cx.run.predictions.all().last();
     let is_open = last.is_some_and(|last| last.question.step == step && last.is_open());
     // A question that is still being recorded counts too, or the page would briefly reveal the
     // answer.
-    let is_coming = cx.predicting == State::Recording && !last.is_some_and(Prediction::is_pending);
+    let is_coming = lab.predicting == State::Recording && !last.is_some_and(Prediction::is_pending);
     // So does one that is asked as soon as the previous step's answer has been observed.
     let is_next = step != Step::Drill
-        && cx.predicting == State::Observing
+        && lab.predicting == State::Observing
         && last.is_some_and(|last| last.question.step < step)
-        && cx.course.prediction(step, 0).is_some();
+        && cx.inputs.course.prediction(step, 0).is_some();
 
     let has_room = cx.window.0 >= MIN_WINDOW.0 && cx.window.1 >= MIN_WINDOW.1;
     let is_shown = (can_ask(cx) || is_recording(cx)) && !hides_open_question(cx, step);
@@ -221,9 +259,9 @@ pub(crate) fn awaits_answer(cx: &Context, step: Step) -> bool {
 }
 
 /// Whether the question about `step` is open, and the course requires more answers.
-pub(crate) fn is_required(cx: &Context, step: Step) -> bool {
+pub(crate) fn is_required(cx: &Context, lab: &LabState, step: Step) -> bool {
     let required = cx.run.course.as_ref().map(|course| course.required.predictions);
-    awaits_answer(cx, step)
+    awaits_answer(cx, lab, step)
         && required.is_some_and(|required| cx.lab_work().predictions.len() < required)
 }
 
@@ -233,13 +271,13 @@ pub(crate) fn reason(cx: &Context, prediction: &Prediction) -> Option<&'static s
     // A replay may have been recorded with another course, so check that the question is the same.
     let is_same =
         |question: &&Question| question.text(asked.down, cx.run.nodes.len()) == asked.text;
-    let question = cx.course.prediction(asked.step, asked.down).filter(is_same)?;
+    let question = cx.inputs.course.prediction(asked.step, asked.down).filter(is_same)?;
     if prediction.is_right() == Some(true) { None } else { question.reason.as_deref() }
 }
 
 /// The keys that answer the open question. The question itself names them.
-pub(crate) fn key_hint(model: &Model) -> Option<KeyHint> {
-    answer_keys(open_question(model)?)
+pub(crate) fn key_hint(cx: &Context, lab: &LabState, topic: Option<Topic>) -> Option<KeyHint> {
+    answer_keys(open_question(cx, lab, topic)?)
 }
 
 pub(crate) fn answer_keys(question: &AskedQuestion) -> Option<KeyHint> {
@@ -251,8 +289,14 @@ pub(crate) fn answer_keys(question: &AskedQuestion) -> Option<KeyHint> {
 
 /// Records the answer with this number, counted from one. It is final, because the page then
 /// explains the step.
-pub(crate) fn answer(model: &Model, number: u8) -> Option<Effect> {
-    let answer = open_question(model)?.answers.get(usize::from(number).checked_sub(1)?)?.clone();
+pub(crate) fn answer(
+    cx: &Context,
+    lab: &LabState,
+    topic: Option<Topic>,
+    number: u8,
+) -> Option<Effect> {
+    let answer =
+        open_question(cx, lab, topic)?.answers.get(usize::from(number).checked_sub(1)?)?.clone();
     Some(predict(answer))
 }
 

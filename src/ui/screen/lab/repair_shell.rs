@@ -1,17 +1,25 @@
 //! The checklist of a shell that was opened to repair a member, or to do an exercise.
 
-use super::exercise::{self, ExerciseJob};
+use super::{
+    LabState,
+    exercise::{self, ExerciseJob},
+};
 use crate::{
     cluster::MemberName,
-    event::state::NodeState,
+    event::{Finding, state::NodeState},
     logic::{
         record::shell::ShellProgress,
+        status::MemberStatus,
         training::exercise::{Exercise, ExerciseStep, Progress, Repair},
     },
     ui::screen::{
-        cluster::live::{self, MemberStatus},
+        cluster::{
+            Live,
+            live::{findings, health::shows_failure},
+        },
         frame::{Context, Effect},
         model::job::Job,
+        run::{polls, widgets::lesson},
     },
 };
 
@@ -28,6 +36,8 @@ pub struct RepairShell {
     /// The furthest step of a tutorial so far, and what its check printed before any attempt.
     first_result: Option<(usize, Option<String>)>,
     probe_pending: bool,
+    /// The cluster's current blockers, whose remedies the shell shows.
+    pub(super) faults: Vec<Finding>,
 }
 
 /// A row of the checklist.
@@ -49,6 +59,7 @@ impl RepairShell {
             finding: None,
             first_result: None,
             probe_pending: false,
+            faults: Vec::new(),
         }
     }
 
@@ -66,17 +77,32 @@ impl RepairShell {
     ) -> Option<Self> {
         let ShellProgress { exercise, passed, finding } = progress;
         let exercise = match exercise {
-            Some(name) => Some(cx.course.exercise(&name)?),
+            Some(name) => Some(cx.inputs.course.exercise(&name)?),
             None => None,
         };
         Some(Self { exercise, passed, finding, ..Self::new(node) })
     }
 }
 
+/// Whether a shell opened now is for a repair or an exercise, and not for a step of the run.
+pub(crate) fn is_needed(cx: &Context, live: &Live, lab: &LabState) -> bool {
+    let needs_repair =
+        polls::if_unhealthy(cx).is_some() && (!shows_failure(cx, live) || lab.fault().is_some());
+    needs_repair || exercise::has_tutorial_on_selected(cx, lab)
+}
+
+/// Hands the cluster's current blockers to an open shell.
+pub(crate) fn follow_findings(cx: &Context, live: &Live, lab: &mut LabState) {
+    let Some(shell) = &mut lab.shell else { return };
+    let blockers =
+        findings::current(cx, live).into_iter().filter(|found| found.diagnosis.is_blocker());
+    shell.faults = blockers.map(|found| found.finding).collect();
+}
+
 /// Runs the exercise's checks on the node, unless the last ones are still running.
-pub(crate) fn probe(cx: &mut Context) -> Option<Effect> {
-    let shell = cx.live.shell.as_mut().filter(|shell| !shell.probe_pending)?;
-    let attempt = cx.live.exercise.as_ref();
+pub(crate) fn probe(lab: &mut LabState) -> Option<Effect> {
+    let shell = lab.shell.as_mut().filter(|shell| !shell.probe_pending)?;
+    let attempt = lab.exercise.as_ref();
     let attempt = attempt.filter(|a| !a.hides_cause() && a.record.nodes.contains(&shell.node))?;
 
     shell.exercise = Some(attempt.exercise);
@@ -91,12 +117,12 @@ pub(crate) fn probe(cx: &mut Context) -> Option<Effect> {
 
 /// Returns false if the result is for a shell that has been closed.
 pub(super) fn on_probed(
-    cx: &mut Context,
+    lab: &mut LabState,
     exercise: &Exercise,
     node: &MemberName,
     progress: Option<&Progress>,
 ) -> bool {
-    let shell = cx.live.shell.as_mut();
+    let shell = lab.shell.as_mut();
     let Some(shell) = shell.filter(|shell| shell.node == *node && shell.exercise == Some(exercise))
     else {
         return false;
@@ -120,41 +146,42 @@ pub(super) fn on_probed(
 }
 
 /// The problem that the check of the current step has reported.
-pub fn finding(cx: &Context) -> Option<&str> {
-    cx.live.shell.as_ref()?.finding.as_deref()
+pub fn finding(lab: &LabState) -> Option<&str> {
+    lab.shell.as_ref()?.finding.as_deref()
 }
 
 /// The tutorial or the exam that is done in this shell.
-pub fn tutorial(cx: &Context) -> Option<&'static Exercise> {
-    cx.live.shell.as_ref()?.exercise.filter(|exercise| !exercise.is_fault())
+pub fn tutorial(lab: &LabState) -> Option<&'static Exercise> {
+    lab.shell.as_ref()?.exercise.filter(|exercise| !exercise.is_fault())
 }
 
 /// The guided repair for this shell's fault, once the user knows the cause.
-pub fn guided_repair(cx: &Context) -> Option<Repair> {
-    cx.live.shell.as_ref()?.exercise?.guided_repair()
+pub fn guided_repair(lab: &LabState) -> Option<Repair> {
+    lab.shell.as_ref()?.exercise?.guided_repair()
 }
 
 /// The command that points etcdctl to a member that is up, if the member on the shell's node does
 /// not answer.
-pub fn redirect_etcdctl(cx: &Context) -> Option<String> {
-    let member = live::member(cx, cx.live.shell.as_ref()?.node.as_str())?;
+pub fn redirect_etcdctl(cx: &Context, lab: &LabState) -> Option<String> {
+    let member = polls::member(cx, lab.shell.as_ref()?.node.as_str())?;
     let is_up = |node: &&NodeState| {
-        live::member(cx, node.plan.name.as_str()).is_some_and(MemberStatus::is_up)
+        polls::member(cx, node.plan.name.as_str()).is_some_and(MemberStatus::is_up)
     };
     let url = cx.run.nodes.iter().find(is_up)?.plan.address.client_url();
-    let is_needed = cx.machines().may_break() && tutorial(cx).is_none() && member.response.is_err();
+    let is_needed =
+        cx.machines().may_break() && tutorial(lab).is_none() && member.response.is_err();
     is_needed.then(|| format!("export ETCDCTL_ENDPOINTS={url}  # a member that is up"))
 }
 
 /// The steps of a tutorial; or else those of a fault, and then the checks that every member has to
 /// pass.
-pub fn checklist(cx: &Context) -> Vec<Check> {
-    let Some(shell) = &cx.live.shell else { return Vec::new() };
-    if tutorial(cx).is_some() {
+pub fn checklist(cx: &Context, lab: &LabState) -> Vec<Check> {
+    let Some(shell) = &lab.shell else { return Vec::new() };
+    if tutorial(lab).is_some() {
         return step_checks(shell, shell.passed);
     }
 
-    let member = live::member(cx, shell.node.as_str());
+    let member = polls::member(cx, shell.node.as_str());
     // Once the member is up, all repair steps count as passed, even if the user fixed it another
     // way.
     let is_up = member.is_some_and(MemberStatus::is_up);
@@ -185,7 +212,7 @@ fn member_checks(cx: &Context, member: Option<&MemberStatus>) -> [Check; 2] {
         Check { goal: "accepts connections", passed: responds, problem: String::new() };
     let mut quorum = Check { goal: "is part of the quorum", passed: is_up, problem: String::new() };
 
-    let problem = member.and_then(|member| live::describe_problem(cx, member)).unwrap_or_default();
+    let problem = member.and_then(|member| polls::describe_problem(cx, member)).unwrap_or_default();
     if responds == Some(true) {
         quorum.problem = problem;
     } else {
@@ -195,26 +222,26 @@ fn member_checks(cx: &Context, member: Option<&MemberStatus>) -> [Check; 2] {
 }
 
 /// The first step of the exercise that fails its check, with its index.
-pub fn open_step(cx: &Context) -> Option<(usize, &'static ExerciseStep)> {
-    if is_done(cx) {
+pub fn open_step(cx: &Context, lab: &LabState) -> Option<(usize, &'static ExerciseStep)> {
+    if is_done(cx, lab) {
         return None;
     }
-    let shell = cx.live.shell.as_ref()?;
+    let shell = lab.shell.as_ref()?;
     let index = shell.passed?;
     Some((index, shell.exercise?.steps.get(index)?))
 }
 
 /// Fills in the names and addresses for this shell.
-pub fn fill(cx: &Context, text: &str) -> Option<String> {
-    Some(exercise::fill(cx, &cx.live.shell.as_ref()?.node, text))
+pub fn fill(cx: &Context, lab: &LabState, text: &str) -> Option<String> {
+    Some(lesson::fill_in(cx, &lab.shell.as_ref()?.node, text))
 }
 
 /// The command for the open step.
-pub fn next_command(cx: &Context) -> Option<String> {
-    fill(cx, open_step(cx)?.1.command.as_ref()?)
+pub fn next_command(cx: &Context, lab: &LabState) -> Option<String> {
+    fill(cx, lab, open_step(cx, lab)?.1.command.as_ref()?)
 }
 
 /// Whether the tutorial is done, or else whether the shell's member is up.
-pub fn is_done(cx: &Context) -> bool {
-    cx.live.shell.is_some() && checklist(cx).iter().all(|check| check.passed == Some(true))
+pub fn is_done(cx: &Context, lab: &LabState) -> bool {
+    lab.shell.is_some() && checklist(cx, lab).iter().all(|check| check.passed == Some(true))
 }

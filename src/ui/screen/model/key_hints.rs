@@ -1,6 +1,7 @@
 //! The active key bindings, labeled by the current page. Command dispatch, the hint line and the
 //! help all use them.
 
+use super::pages::page;
 use crate::ui::screen::{
     Context, Model, Overlay,
     kit::{
@@ -8,7 +9,7 @@ use crate::ui::screen::{
         keymap::{Command, KeyBinding, key_of},
         outline::{Control, Outline},
     },
-    lab::predictions,
+    lab::{additions, predictions},
     replay,
 };
 
@@ -49,9 +50,10 @@ fn page_hints(model: &Model) -> Vec<KeyHint> {
         return replay::key_hints(model, replay).into_iter().chain([help]).collect();
     }
 
-    let mut key_hints = model.current_page().key_hints(model);
-    key_hints.extend(predictions::key_hint(model));
-    let outline = model.current_page().outline(model);
+    let mut key_hints = page!(model, key_hints());
+    key_hints.extend(additions::key_hint(model, &model.pages.run.guided));
+    key_hints.extend(predictions::key_hint(model, &model.lab, model.prediction_topic()));
+    let outline = page!(model, outline());
     add_form_hints(&outline, &mut key_hints);
 
     if outline.has_fields() {
@@ -126,6 +128,6 @@ fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
 
 /// Enables bookmarks while the run log, which stores them, is still open.
 fn bookmark(cx: &Context) -> Option<KeyHint> {
-    let open = cx.run.started.is_some() && !cx.engine_exited && cx.replay.is_none();
+    let open = cx.run.started.is_some() && !cx.engine_exited && !cx.is_replay();
     open.then(|| KeyHint::new(&[Command::Bookmark], ""))
 }

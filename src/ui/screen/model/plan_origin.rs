@@ -31,9 +31,9 @@ impl Model {
             return Some(Box::new(PlanOrigin {
                 page: self.page,
                 node: self.node,
-                changes: take(&mut self.pages.changes),
-                edit: take(&mut self.pages.edit),
-                cluster_focus: self.pages.cluster.picked(&self.cx),
+                changes: take(&mut self.pages.cluster.changes),
+                edit: take(&mut self.pages.cluster.edit),
+                cluster_focus: self.pages.cluster.dashboard.picked(&self.cx, &self.live),
                 is_returning: false,
             }));
         }
@@ -48,13 +48,13 @@ impl Model {
     pub fn inherit(&mut self, origin: Option<Box<PlanOrigin>>) {
         match origin {
             Some(origin) if origin.page == PageId::Cluster => {
-                self.pages.cluster.resumes_at = origin.cluster_focus;
+                self.pages.cluster.dashboard.resumes_at = origin.cluster_focus;
             }
             Some(origin) if origin.is_returning => {
                 self.page = origin.page;
                 self.node = origin.node;
-                self.pages.changes = origin.changes;
-                self.pages.edit = origin.edit;
+                self.pages.cluster.changes = origin.changes;
+                self.pages.cluster.edit = origin.edit;
             }
             origin => self.origin = origin,
         }

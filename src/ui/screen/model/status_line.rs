@@ -1,5 +1,6 @@
 //! The one-sentence status line: the current activity, or a notice such as an unbound key.
 
+use super::pages::page;
 use crate::{
     runtime::ssh::prompt::HostKeyStatus,
     ui::screen::{
@@ -26,7 +27,7 @@ pub fn status_line(model: &Model) -> String {
     if model.outline().is_on_more {
         return "Show the other choices.".to_owned();
     }
-    model.current_page().status_line(model)
+    page!(model, status_line())
 }
 
 /// `None` if no overlay is open, or if it keeps the page's status line.
@@ -38,7 +39,7 @@ fn overlay_status(model: &Model) -> Option<String> {
 
     let status = match overlay {
         Overlay::Help => "In a text field, letter keys type text.",
-        Overlay::Log if live::journal::is_available(model) => {
+        Overlay::Log if live::journal::is_available(model, &model.live) => {
             "etcd's newest entries, as `journalctl -u etcd -f` shows them on the node."
         }
         Overlay::Log => "The last 500 lines. The full log is on disk.",

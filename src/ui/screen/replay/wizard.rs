@@ -15,38 +15,40 @@ use crate::{
     runtime::ssh::connect::{AuthMethod, RootAccess},
     ui::screen::{
         frame::{Context, PageId},
-        wizard::answers::{
-            draft::Draft,
-            etcd::{self, SurveyState},
-            nodes::{LoginResult, SavedRow, SshRoute},
+        wizard::{
+            Answers,
+            answers::{
+                draft::Draft,
+                etcd::{self, SurveyState},
+                nodes::{LoginResult, SavedRow, SshRoute},
+            },
         },
     },
 };
 
 /// One entry for each page, to begin the log with.
-pub fn entries(cx: &Context) -> Vec<Entry> {
-    let nodes = logged_nodes(cx);
-    let mut etcd = Draft::capture(cx, 0).etcd;
+pub fn entries(cx: &Context, answers: &Answers) -> Vec<Entry> {
+    let nodes = logged_nodes(cx, answers);
+    let mut etcd = Draft::capture(answers, 0).etcd;
     // A draft marks where a mirror's login was, and a replay must not ask for it.
     for answer in etcd.values_mut() {
         *answer = SplitUrl::new(answer).public;
     }
 
-    let answers = |page| WizardAnswers { page, nodes: nodes.clone(), etcd: etcd.clone() };
+    let logged = |page| WizardAnswers { page, nodes: nodes.clone(), etcd: etcd.clone() };
     WizardPage::VARIANTS
         .iter()
-        .map(|page| Entry::new(RunEvent::Unknown, Detail::Wizard(answers(*page))))
+        .map(|page| Entry::new(RunEvent::Unknown, Detail::Wizard(logged(*page))))
         .collect()
 }
 
-fn logged_nodes(cx: &Context) -> Vec<WizardNode> {
-    let answers = &cx.answers.nodes;
-    let members = answers.members().unwrap_or_default();
+fn logged_nodes(cx: &Context, answers: &Answers) -> Vec<WizardNode> {
+    let members = answers.nodes.members().unwrap_or_default();
 
     let mut nodes = Vec::new();
-    for ((name, address), machine) in members.into_iter().zip(etcd::machines(cx)) {
-        let via = answers.route(address).map(|route| route.via.clone()).unwrap_or_default();
-        let login = answers.logins.get(&address).and_then(logged_login);
+    for ((name, address), machine) in members.into_iter().zip(etcd::machines(cx, answers)) {
+        let via = answers.nodes.route(address).map(|route| route.via.clone()).unwrap_or_default();
+        let login = answers.nodes.logins.get(&address).and_then(logged_login);
         let survey = match machine.survey {
             SurveyState::Done(survey) => Some(*survey),
             SurveyState::Pending | SurveyState::Unknown(_) => None,
@@ -63,7 +65,7 @@ fn logged_login(login: &LoginResult) -> Option<WizardLogin> {
 }
 
 /// Opens the wizard's page, if the recording is at one.
-pub(crate) fn follow_recording(cx: &mut Context) {
+pub(crate) fn follow_recording(cx: &mut Context, answers: &mut Answers) {
     let Some(WizardAnswers { page, nodes, etcd }) = cx.run.wizard.clone() else { return };
     let row = |node: &WizardNode| SavedRow {
         entry: machine_list::Entry {
@@ -74,12 +76,12 @@ pub(crate) fn follow_recording(cx: &mut Context) {
         host_name: Some(node.name.clone()),
     };
     let machines = nodes.iter().map(row).collect();
-    Draft { machines, etcd, ..Draft::default() }.fill_in(cx);
+    Draft { machines, etcd, ..Draft::default() }.fill_in(answers);
 
     for WizardNode { address, via, login, .. } in nodes {
-        cx.answers.nodes.set_route(address, SshRoute { via, ..SshRoute::default() });
+        answers.nodes.set_route(address, SshRoute { via, ..SshRoute::default() });
         if let Some(login) = login {
-            cx.answers.nodes.logins.insert(address, replayed_login(login));
+            answers.nodes.logins.insert(address, replayed_login(login));
         }
     }
 

@@ -11,7 +11,7 @@ use crate::{
 
 /// `quorate practice` and `subcommand`, with `--dir` if the machines need it.
 pub(crate) fn practice_command(cx: &Context, subcommand: Option<&str>) -> String {
-    practice::command_line(subcommand, cx.practice_dir.as_deref())
+    practice::command_line(subcommand, cx.computer.practice_dir.as_deref())
 }
 
 /// The [`practice_command`], if the run is on practice machines.
@@ -21,7 +21,7 @@ pub(crate) fn lab_command(cx: &Context, subcommand: Option<&str>) -> Option<Stri
 
 /// The command line that repeats this run's operation. A lab has one command for all else.
 pub fn to_continue(cx: &Context) -> String {
-    let operation = &cx.request.operation;
+    let operation = &cx.inputs.request.operation;
     let kind = cx.run.operation_kind();
     if kind == OperationKind::Apply
         && let Some(command) = lab_command(cx, None)
@@ -36,7 +36,7 @@ pub fn to_continue(cx: &Context) -> String {
         words.push("--compact".to_owned());
     }
     if matches!(kind, OperationKind::Restore | OperationKind::Recover) {
-        words.extend(cx.request.consents.gone.iter().map(|name| format!("--gone {name}")));
+        words.extend(cx.inputs.request.consents.gone.iter().map(|name| format!("--gone {name}")));
     }
     words.join(" ")
 }

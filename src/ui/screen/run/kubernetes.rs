@@ -7,7 +7,7 @@ use crate::{
 };
 
 pub(crate) fn is_for_kubeadm(cx: &Context) -> bool {
-    cx.used_for.is_some_and(Application::uses_kubeadm)
+    cx.inputs.used_for.is_some_and(Application::uses_kubeadm)
 }
 
 /// The cluster's etcd version, if kubeadm refuses it.

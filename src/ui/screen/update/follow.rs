@@ -4,8 +4,12 @@ use crate::{
     event::{Looked, Step},
     logic::{record::shell::ShellPurpose, run_view::RunView},
     ui::screen::{
-        Capabilities, Model, PageId, cluster::live, frame::Page, lab::pages::by_hand::ByHand,
+        Capabilities, Model, PageId,
+        frame::Source,
+        lab::{LabState, pages::by_hand::ByHand, repair_shell::RepairShell},
+        model::pages::page,
         replay,
+        run::polls,
     },
 };
 
@@ -14,24 +18,30 @@ pub fn follow_replay(model: &mut Model) {
     // The pages look as they did in the run, but their commands are not offered.
     let intent = model.run.started.as_ref().map(|started| started.intent);
     model.capabilities = intent.map(Capabilities::for_intent).unwrap_or_default();
-    live::follow_recording(model);
+    if model.source == Source::Engine {
+        model.source = Source::Log;
+    }
+    model.lab = LabState::recorded(model);
 
     let view = model.run.looked.clone();
     model.page = recorded_page(&model.run);
-    model.pages.guided.step = view.as_ref().map(|view| view.step);
+    model.pages.run.guided.step = view.as_ref().map(|view| view.step);
+    model.sync();
     show_by_hand(model, view.as_ref());
-    replay::wizard::follow_recording(model);
+    replay::wizard::follow_recording(&mut model.cx, &mut model.answers);
     if model.page == PageId::Run && model.run.ready && model.needs_review() {
         model.page = PageId::Review;
         model.overlay = None;
-        drop(model.pages.review.on_open(&mut model.cx));
+        drop(page!(mut model, on_open()));
     }
 
-    model.pages.cluster.focus.reset();
-    model.pages.cluster.select_default(&mut model.cx);
+    model.sync();
+    model.pages.cluster.dashboard.focus.reset();
+    model.pages.cluster.dashboard.select_default(&mut model.cx, &mut model.live);
     if !model.is_node_picked {
         select_recorded_node(model, view.as_ref());
     }
+    model.sync();
 }
 
 fn recorded_page(run: &RunView) -> PageId {
@@ -69,14 +79,14 @@ fn select_recorded_node(model: &mut Model, view: Option<&Looked>) {
         model.select_busy_node();
     }
     if model.page == PageId::Cluster && !model.succeeded() {
-        model.pages.cluster.failure.select_node(&mut model.cx);
+        model.pages.cluster.dashboard.failure.select_node(&mut model.cx);
     }
-    live::select_down_member(model);
+    polls::select_down_member(model);
 }
 
 /// Shows a recorded shell or a step done by hand, and the hints that the user got for it.
 fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
-    model.pages.by_hand = ByHand::default();
+    model.pages.lab.by_hand = ByHand::default();
     // The recording of a shell follows a change of the view only after a moment.
     let has_view = model.page == PageId::ByHand;
     let (node, purpose) = if !has_view
@@ -94,28 +104,28 @@ fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
 
     match purpose {
         ShellPurpose::Step { step } => {
-            model.pages.by_hand.step = Some(step);
-            model.pages.by_hand.follows_setup = view.is_some_and(|view| view.guided)
+            model.pages.lab.by_hand.step = Some(step);
+            model.pages.lab.by_hand.follows_setup = view.is_some_and(|view| view.guided)
                 && model.running()
                 && model.run.changes.is_empty();
         }
         ShellPurpose::Exercise(progress) => {
-            model.live.shell = live::RepairShell::recorded(model, node.clone(), progress);
-            model.pages.by_hand.lacks_checklist = model.live.shell.is_none();
+            model.lab.shell = RepairShell::recorded(model, node.clone(), progress);
+            model.pages.lab.by_hand.lacks_checklist = model.lab.shell.is_none();
         }
     }
-    model.pages.by_hand.node = Some(node.clone());
-    model.pages.by_hand.is_replay = true;
+    model.pages.lab.by_hand.node = Some(node.clone());
+    model.pages.lab.by_hand.is_replay = true;
 
     if let Some((shell_node, rows)) = &model.cx.run.shell_screen
         && *shell_node == node
         && !rows.is_empty()
     {
-        model.pages.by_hand.show_recorded(&model.cx, rows);
+        model.pages.lab.by_hand.show_recorded(&model.cx, &model.lab, rows);
     }
 
-    let open = model.pages.by_hand.open_task(model).map(|task| task.plan.id.clone());
+    let open = model.pages.lab.by_hand.open_task(model).map(|task| task.plan.id.clone());
     let hints = model.run.node(&node).map(|n| n.hints.as_slice()).unwrap_or_default();
-    model.pages.by_hand.hint =
+    model.pages.lab.by_hand.hint =
         hints.iter().rfind(|(task, _)| Some(task) == open.as_ref()).map(|(_, hint)| *hint);
 }

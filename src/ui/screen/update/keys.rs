@@ -13,7 +13,7 @@ use crate::ui::screen::{
         outline::Control,
         word::Word,
     },
-    model::status_line,
+    model::{pages::page, status_line},
     wizard::order as wizard,
 };
 
@@ -25,12 +25,12 @@ pub(super) fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
 
     // As in tmux, the prefix itself reaches the shell if it is pressed twice.
     let in_shell = model.shell_has_focus();
-    let by_hand = &mut model.pages.by_hand;
+    let by_hand = &mut model.pages.lab.by_hand;
     let is_prefix = is_shell_prefix(key);
     let was_prefix = std::mem::replace(&mut by_hand.is_after_prefix, in_shell && is_prefix);
     let is_for_shell = if in_shell { !is_kept_from_shell(key) } else { is_prefix && was_prefix };
     if is_for_shell {
-        return by_hand.on_key(&mut model.cx, key);
+        return by_hand.on_key(&mut model.cx, &mut model.lab, key);
     }
 
     let was_quit_pending = std::mem::take(&mut model.is_quit_pending);
@@ -141,8 +141,7 @@ fn is_part_of_word(model: &Model, ch: char) -> bool {
 /// Edits the field of the dialog, the search or the page.
 pub(super) fn apply_edits(model: &mut Model, edits: &[InputRequest]) -> Vec<Effect> {
     if model.dialogs.is_empty() && model.overlay.is_none() {
-        let (page, cx) = model.current_page_mut();
-        return page.apply_edits(cx, edits);
+        return page!(mut model, apply_edits(edits));
     }
 
     for edit in edits {
@@ -161,6 +160,5 @@ pub(super) fn focus_at(model: &mut Model, index: usize) -> Vec<Effect> {
         dialog.select(index);
         return Vec::new();
     }
-    let (page, cx) = model.current_page_mut();
-    page.focus_at(cx, index)
+    page!(mut model, focus_at(index))
 }

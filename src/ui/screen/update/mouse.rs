@@ -14,6 +14,7 @@ use crate::ui::screen::{
         outline::Control,
         word::Word,
     },
+    model::pages::page,
     replay,
 };
 
@@ -64,7 +65,7 @@ fn advise_release(model: &mut Model, action: &str) {
 
 fn on_wheel(model: &mut Model, arrow: Command) -> Vec<Effect> {
     if model.shell_has_focus() {
-        return model.pages.by_hand.on_wheel(&model.cx, arrow, WHEEL_LINES);
+        return model.pages.lab.by_hand.on_wheel(&model.cx, &model.lab, arrow, WHEEL_LINES);
     }
     if model.overlay.is_some() && model.dialogs.is_empty() {
         for _ in 0..WHEEL_LINES {
@@ -115,13 +116,11 @@ fn on_click(model: &mut Model, position: Position) -> Vec<Effect> {
         Target::Chapter(ms) => return replay::seek(model, ms),
         Target::Node(index) if model.replay.is_some() => model.pick_node(index),
         Target::Node(index) => {
-            let (page, cx) = model.current_page_mut();
-            page.select_node(cx, index);
+            page!(mut model, select_node(index));
         }
         Target::Value { entry, index } if model.replay.is_none() => {
             effects = keys::focus_at(model, entry);
-            let (page, cx) = model.current_page_mut();
-            effects.extend(page.choose_option(cx, index));
+            effects.extend(page!(mut model, choose_option(index)));
         }
         Target::Fold(index) => return keys::focus_at(model, index),
         Target::Timeline | Target::Value { .. } => {}
@@ -139,9 +138,7 @@ fn click_control(model: &mut Model, index: usize, position: Position) -> Vec<Eff
     let was_selected = outline.focus == Some(index) && !outline.is_on_more;
     let is_pressed = match outline.controls.get(index) {
         Some(Control::Entry { .. }) => was_selected,
-        Some(Control::Button { .. }) => {
-            was_selected || model.current_page().question(model).is_some()
-        }
+        Some(Control::Button { .. }) => was_selected || page!(model, question()).is_some(),
         _ => false,
     };
 
@@ -172,9 +169,7 @@ fn is_harmless(model: &Model, command: Command) -> bool {
     use Command as C;
     match (command, model.dialogs.front()) {
         (C::Enter, Some(dialog)) => dialog.is_selection_harmless(),
-        (C::Enter, None) => {
-            model.machines().may_break() || !model.current_page().enter_changes_machines(model)
-        }
+        (C::Enter, None) => model.machines().may_break() || !page!(model, enter_changes_machines()),
         _ => matches!(
             command,
             C::Back

@@ -1,11 +1,12 @@
 //! A replay that covers the screen it was opened from, whose run continues meanwhile.
 
-use std::ops::ControlFlow;
+use std::{ops::ControlFlow, sync::Arc};
 
 use crate::{
     logic::run_view::RunView,
     ui::screen::{
         Context, Effect, JobProgress, JobResult, Model, Msg,
+        frame::Computer,
         replay::{self, State},
         update,
     },
@@ -30,7 +31,7 @@ pub(crate) fn open(model: &mut Model, loaded: LoadedReplay) {
     let mut parent = std::mem::take(model);
     let nested = Model::from(Context {
         now: parent.now,
-        offset: parent.offset,
+        computer: Arc::new(Computer { offset: parent.computer.offset, ..Computer::default() }),
         appearance: parent.appearance,
         window: parent.window,
         mouse: std::mem::take(&mut parent.mouse),

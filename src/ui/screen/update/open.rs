@@ -4,21 +4,20 @@ use crate::{
     event::Step,
     ui::screen::{
         Destination, Effect, Model, PageId,
-        cluster::{
-            live::folder,
-            pages::{cluster::needs_repair_shell, commands::Commands},
-        },
+        cluster::{live::folder, pages::commands::Commands},
         kit::scroll::Scroll,
+        lab::repair_shell,
+        model::pages::page,
         wizard::order as wizard,
     },
 };
 
 pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
-    let cx = &mut model.cx;
+    let Model { cx, answers, lab, .. } = model;
     let id = match destination {
         // The Cluster page would advise repairs for a cluster that is stopped on purpose.
         Destination::Page(PageId::Cluster) | Destination::BackTo { page: PageId::Cluster, .. }
-            if cx.live.is_set_aside_for_exam() =>
+            if cx.is_set_aside() =>
         {
             PageId::Exercises
         }
@@ -36,29 +35,31 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
             }
             _ => PageId::Run,
         },
-        Destination::Next => return wizard::go_forward(cx),
-        Destination::Previous => return wizard::go_back(cx),
-        Destination::ByHand { node, step } => return model.pages.by_hand.open(cx, node, step),
+        Destination::Next => return wizard::go_forward(cx, answers),
+        Destination::Previous => return wizard::go_back(cx, answers),
+        Destination::ByHand { node, step } => {
+            return model.pages.lab.by_hand.open(cx, lab, node, step);
+        }
         Destination::BackTo { page, step } => {
             return_to(model, page, step);
             return Vec::new();
         }
         Destination::Shell => return open_shell(model),
         Destination::Commands(fault) => {
-            model.pages.commands = Commands::new(*fault, cx.page);
+            model.pages.cluster.commands = Commands::new(*fault, cx.page);
             cx.scroll = Scroll::default();
             PageId::Commands
         }
         Destination::ImportAgain => {
             cx.page = PageId::Import;
-            return model.pages.import.discover();
+            return model.pages.wizard.import.discover();
         }
         Destination::Edit(kind) => {
-            model.pages.edit.begin(kind, cx.page);
+            model.pages.cluster.edit.begin(kind, cx.page);
             PageId::Edit
         }
         Destination::Drill { breaks_quorum } => {
-            model.pages.drill.breaks_quorum = breaks_quorum;
+            model.pages.lab.drill.breaks_quorum = breaks_quorum;
             PageId::Drill
         }
     };
@@ -66,31 +67,31 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
     cx.page = id;
     cx.overlay = None;
     cx.is_node_picked = false;
-    model.pages.get_mut(id).on_open(cx)
+    page!(mut model, on_open())
 }
 
 /// Shows `page` again, without the reset that opening it would cause.
-fn return_to(Model { cx, pages, .. }: &mut Model, page: PageId, step: Option<Step>) {
+fn return_to(Model { cx, pages, live, .. }: &mut Model, page: PageId, step: Option<Step>) {
     cx.page = page;
     if page == PageId::Guided {
-        pages.guided.step = step.or(pages.guided.step);
-        pages.guided.focus.reset();
+        pages.run.guided.step = step.or(pages.run.guided.step);
+        pages.run.guided.focus.reset();
     } else if page == PageId::Cluster {
-        pages.cluster.follow_down_member(cx);
+        pages.cluster.dashboard.follow_down_member(cx, live);
     }
 }
 
-fn open_shell(Model { cx, pages, .. }: &mut Model) -> Vec<Effect> {
-    if let Some(name) = folder::down_outside_file(cx) {
+fn open_shell(Model { cx, pages, live, lab, .. }: &mut Model) -> Vec<Effect> {
+    if let Some(name) = folder::down_outside_file(cx, live) {
         cx.notice = Some(format!("A shell on {name} needs the newer folder."));
         return Vec::new();
     }
-    if needs_repair_shell(cx) {
-        return pages.by_hand.open_repair(cx);
+    if repair_shell::is_needed(cx, live, lab) {
+        return pages.lab.by_hand.open_repair(cx, lab);
     }
 
     let Some(node) = cx.selected() else { return Vec::new() };
     let name = node.plan.name.clone();
     let step = node.step.or_else(|| cx.step()).unwrap_or(Step::Verify);
-    pages.by_hand.open(cx, name, step)
+    pages.lab.by_hand.open(cx, lab, name, step)
 }

@@ -74,7 +74,7 @@ pub(super) fn on_command(model: &mut Model, command: Command) -> bool {
             let index =
                 Step::BOOTSTRAP.iter().position(|step| *step == current).unwrap_or_default();
             let to = if command == Command::Left { index.saturating_sub(1) } else { index + 1 };
-            model.lesson = Step::BOOTSTRAP.get(to).copied().or(Some(current));
+            model.picked_lesson = Step::BOOTSTRAP.get(to).copied().or(Some(current));
             model.scroll = Scroll::default();
         }
         Command::Left => model.select_previous_node(),

@@ -5,14 +5,14 @@ use tui_input::InputRequest;
 use super::keys;
 use crate::{
     logic::machine_list,
-    ui::screen::{Effect, Model, PageId, frame::dialog, kit::word::Word},
+    ui::screen::{Effect, Model, PageId, frame::dialog, kit::word::Word, model::pages::page},
 };
 
 pub(super) fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
     model.notice = None;
     model.word = Word::default();
     if model.shell_has_focus() {
-        return model.pages.by_hand.paste(&model.cx, text);
+        return model.pages.lab.by_hand.paste(&model.cx, &model.lab, text);
     }
 
     // Terminals send a carriage return for each line end of pasted text.
@@ -47,6 +47,5 @@ pub(super) fn offer(model: &mut Model, text: &str) -> Option<Vec<Effect>> {
         Some(dialog) => dialog.presented_key().is_some(),
         None => model.overlay.is_none() && model.replay.is_none(),
     };
-    let (page, cx) = model.current_page_mut();
-    if is_for_page { page.on_paste(cx, text) } else { None }
+    if is_for_page { page!(mut model, on_paste(text)) } else { None }
 }

@@ -24,7 +24,7 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
     let had_verdict = model.run.ended.is_some();
     model.run.apply(record);
     if let Some(Detail::Prediction(event)) = record.detail.as_deref() {
-        predictions::on_recorded(model, event);
+        predictions::on_recorded(&mut model.lab, event);
     }
 
     match &record.event {
@@ -52,19 +52,27 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
             model.select_busy_node();
         }
         RunEvent::Went if model.page == PageId::Review => model.page = PageId::Run,
-        RunEvent::Drill { what: Drilled::Ended } => model.pages.drill.on_ended(),
+        RunEvent::Drill { what: Drilled::Ended } => model.pages.lab.drill.on_ended(),
         RunEvent::Judged { ended } => return on_verdict(model, *ended, record.ms),
         RunEvent::RunEnded { .. } if !had_verdict => return show_result(model),
         _ => {}
     }
 
-    let shell = model.pages.guided.on_record(&mut model.cx, record);
-    model.pages.by_hand.on_event(&mut model.cx, &record.event).into_iter().chain(shell).collect()
+    let shell = model.pages.run.guided.on_record(&mut model.cx, record);
+    model
+        .pages
+        .lab
+        .by_hand
+        .on_event(&mut model.cx, &record.event)
+        .into_iter()
+        .chain(shell)
+        .collect()
 }
 
 /// Preflight is done. Returns the effect that leaves the Run page, if there is one.
 fn on_ready(model: &mut Model) -> Option<Effect> {
-    exercise::on_surveyed(model);
+    exercise::on_surveyed(&mut model.cx, &mut model.lab);
+    model.sync();
     model.select_busy_node();
 
     if plan_would_reveal_fault(model) || has_nothing_to_continue(model) {
@@ -88,7 +96,8 @@ fn on_verdict(model: &mut Model, ended: Ended, ms: u64) -> Vec<Effect> {
     }
 
     model.finished_ms = Some(ms);
-    let mut effects = exercise::on_verdict(model);
+    let mut effects = exercise::on_verdict(&mut model.cx, &mut model.lab);
+    model.sync();
     effects.extend(show_result(model));
     effects
 }
@@ -105,7 +114,7 @@ fn continue_lab(model: &Model) -> Option<Effect> {
         return Some(if model.resumes_at_verify() { guided } else { Effect::Send(RunCommand::Go) });
     }
     let is_unfinished =
-        model.run.changes.is_empty() && !model.live.earlier.unfinished_nodes().is_empty();
+        model.run.changes.is_empty() && !model.lab.earlier.unfinished_nodes().is_empty();
     (is_unfinished && model.machines().may_break()).then_some(guided)
 }
 
@@ -121,7 +130,7 @@ fn has_nothing_to_continue(model: &Model) -> bool {
 
 /// Whether the user has not asked for the cause of an exercise's fault yet.
 fn is_searching_for_cause(model: &Model) -> bool {
-    model.replay.is_none() && model.live.hides_cause()
+    model.replay.is_none() && model.hides_cause()
 }
 
 /// Whether the user has reopened a cluster with an unsolved exercise, whose fault this run's plan
@@ -140,13 +149,13 @@ fn is_reset(model: &Model) -> bool {
 }
 
 fn show_result(model: &mut Model) -> Vec<Effect> {
-    let is_quitting = model.page == PageId::ByHand || model.pages.guided.is_quitting;
+    let is_quitting = model.page == PageId::ByHand || model.pages.run.guided.is_quitting;
     if is_quitting && model.run.stopping && model.replay.is_none() {
         return vec![Effect::CloseShells, Effect::Exit(Exit::Quit)];
     }
     // Keep an open shell; the result appears when the user leaves it.
     if model.page == PageId::ByHand {
-        model.pages.by_hand.return_to = PageId::Cluster;
+        model.pages.lab.by_hand.return_to = PageId::Cluster;
         return Vec::new();
     }
     if model.is_unattended {
@@ -161,7 +170,7 @@ fn show_result(model: &mut Model) -> Vec<Effect> {
     }
 
     model.dialogs.clear();
-    if std::mem::take(&mut model.opens_drill) && model.succeeded() {
+    if std::mem::take(&mut model.lab.opens_drill) && model.succeeded() {
         return vec![Effect::Open(Destination::Drill { breaks_quorum: false })];
     }
     vec![Effect::Open(Destination::Page(PageId::Cluster))]

@@ -1,5 +1,7 @@
 //! Feeds keys and events to `update`, and checks the resulting effects and pages.
 
+use std::sync::Arc;
+
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use strum::VariantArray;
 
@@ -16,7 +18,8 @@ use crate::{
     },
     runtime::ssh::prompt::{Prompt, Reply},
     ui::screen::{
-        Capabilities, Context, RunMode, key_hints, kit::keymap::key_of, view::exit_summary,
+        Capabilities, Context, RunMode, frame::RunInputs, key_hints, kit::keymap::key_of,
+        view::exit_summary,
     },
 };
 
@@ -95,7 +98,10 @@ fn running_model() -> Model {
 
 #[test]
 fn an_approved_run_shows_no_review_between_its_preflight_and_its_start() {
-    let model = ready_model_in(Context { is_approved: true, ..Context::default() });
+    let model = ready_model_in(Context {
+        inputs: Arc::new(RunInputs { is_approved: true, ..RunInputs::default() }),
+        ..Context::default()
+    });
     assert_eq!(model.page, PageId::Run);
 }
 
@@ -122,7 +128,7 @@ fn on_live_machines_go_needs_a_confirmation_that_is_not_preselected() {
 fn practice_preselects_guided_and_enter_runs_the_next_step() {
     let mut model = ready_model(RunMode::Practice);
     press(&mut model, KeyCode::Enter);
-    assert_eq!((model.page, model.pages.guided.step), (PageId::Guided, Some(Step::Preflight)));
+    assert_eq!((model.page, model.pages.run.guided.step), (PageId::Guided, Some(Step::Preflight)));
     assert!(
         press(&mut model, KeyCode::Enter)
             .iter()
@@ -371,7 +377,7 @@ fn guided_cannot_be_paused_and_s_opens_a_shell_for_its_step() {
     let mut model = running_model();
     model.capabilities.shell = true;
     press(&mut model, KeyCode::Char('g'));
-    assert_eq!((model.page, model.run_until), (PageId::Guided, None));
+    assert_eq!((model.page, model.pacing.run_until), (PageId::Guided, None));
     assert!(!model.accepts(Command::Pause));
     assert!(press(&mut model, KeyCode::Char('p')).is_empty());
     assert!(status_line::status_line(&model).contains("pauses after each step anyway"));
@@ -380,14 +386,14 @@ fn guided_cannot_be_paused_and_s_opens_a_shell_for_its_step() {
     else {
         panic!("expected OpenShell and Follow");
     };
-    assert_eq!(model.pages.by_hand.step, Some(Step::Certificates));
+    assert_eq!(model.pages.lab.by_hand.step, Some(Step::Certificates));
 }
 
 #[test]
 fn u_undoes_a_step_after_confirmation() {
     let mut model = running_model();
     model.page = PageId::Guided;
-    model.pages.guided.step = Some(Step::Certificates);
+    model.pages.run.guided.step = Some(Step::Certificates);
     let ended = |node: &str| RunEvent::StepEnded {
         node: node.parse().unwrap(),
         step: Step::Certificates,

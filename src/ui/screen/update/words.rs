@@ -11,7 +11,7 @@ use crate::ui::screen::{
         outline::{Control, Outline},
         word::Word,
     },
-    model::status_line,
+    model::{pages::page, status_line},
     wizard::order as wizard,
 };
 
@@ -88,7 +88,7 @@ fn run_as_command(model: &mut Model, outline: &Outline, ch: char) -> Option<Vec<
 /// Whether `command` has to wait: it cannot be undone, and its letter may well begin a word.
 fn is_delayed(model: &Model, command: Command) -> bool {
     let is_connecting = model.page == PageId::Run && !model.run.ready && !model.run.went;
-    let has_question = wizard::is_open(model) || model.current_page().question(model).is_some();
+    let has_question = wizard::is_open(model) || page!(model, question()).is_some();
     let is_final = matches!(
         command,
         Command::Quit | Command::Add | Command::Shell | Command::Bookmark | Command::Bundle
@@ -115,8 +115,7 @@ fn select_by_name(model: &mut Model, last: char) -> Vec<Effect> {
 
     let Some(index) = named.or(model.word.selection_before) else { return Vec::new() };
     if let Some(Control::Options { .. }) = outline.focused() {
-        let (page, cx) = model.current_page_mut();
-        return page.choose_option(cx, index);
+        return page!(mut model, choose_option(index));
     }
     keys::focus_at(model, index)
 }

@@ -29,7 +29,7 @@ use crate::{
             text::{self, cells},
             theme::Theme,
         },
-        lab::other_ca,
+        lab::{other_ca, required_work},
         run::command_line,
     },
 };
@@ -113,7 +113,7 @@ fn question_text(model: &Model, kind: &DialogKind, name: &str) -> (&'static str,
     match kind {
         DialogKind::StartRun => start_run_text(model),
         DialogKind::Undo { node, step } => undo_text(model, *node, *step),
-        DialogKind::SkipWork(work) => work.question(model),
+        DialogKind::SkipWork(work) => required_work::question(model, work),
         DialogKind::Stop => stop_text(model),
         DialogKind::Install { packages, replaces_sample } => {
             install_text(model, packages, *replaces_sample)
@@ -200,7 +200,7 @@ fn reset_text(model: &Model, name: &str) -> (&'static str, Vec<String>) {
 }
 
 fn reset_paragraphs(model: &Model, effect: &str, name: &str) -> Vec<String> {
-    let clients = applications::statuses(model).iter().map(|status| &status.client);
+    let clients = applications::statuses(&model.live).iter().map(|status| &status.client);
 
     let mut paragraphs = vec![effect.to_owned()];
     paragraphs.extend(reset_warning_for(clients));
@@ -251,7 +251,7 @@ fn student_text() -> (&'static str, Vec<String>) {
 }
 
 fn exam_text(model: &Model, nodes: &[MemberName]) -> (&'static str, Vec<String>) {
-    if model.live.exam().is_some() {
+    if model.lab.exam().is_some() {
         let text = "Handing it in checks your cluster. If something is wrong, you can fix it and \
                     hand it in again; the report notes that. Passing or giving up moves your work \
                     into /root, and brings your lab's cluster back.";

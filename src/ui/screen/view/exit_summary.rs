@@ -4,13 +4,15 @@ use crate::{
     base::units,
     cluster::ClusterName,
     event::{Finding, Intent, words::number},
-    logic::findings::FindingId,
+    logic::findings::{FindingId, ManualStep},
     ui::screen::{
         Model,
-        cluster::live::{self, findings::application_problems},
+        cluster::live::findings::{self, application_problems},
+        frame::PageId,
+        lab::additions,
         run::{
             command_line::{self, lab_command},
-            problems,
+            polls, problems,
             verification::{VerificationLevel, verification_level},
             widgets::member_table,
         },
@@ -35,24 +37,15 @@ pub fn lines(model: &Model) -> Vec<String> {
         return vec![format!("{name} was reset, but {}.", finding.says), finding.remedy.clone()];
     }
 
-    if model.live.exam().is_some() {
-        return vec![
-            format!("Your exam is not finished, so {name} stays set aside."),
-            continue_line(model),
-        ];
-    }
-    if model.live.awaits_check {
-        return vec![
-            format!("The exam is over, and {name} is starting again."),
-            continue_line(model),
-        ];
+    if let Some(line) = additions::exam_summary(&model.lab, name) {
+        return vec![line, continue_line(model)];
     }
 
     if started.intent == Intent::Check
         && let Some(status) = model.run.change_since_verdict()
         && model.run.has_recovered()
     {
-        let verdict = format!("{name} is healthy again. {}", live::headline(model, status));
+        let verdict = format!("{name} is healthy again. {}", polls::headline(model, status));
         return vec![verdict, continue_line(model)];
     }
 
@@ -74,7 +67,7 @@ fn success_summary(model: &Model, name: &ClusterName) -> Vec<String> {
         lines = member_table::lines(&model.run, model.window.0.into());
     }
     lines.push(model.run.restore_result() + &verdict(model, name));
-    let problems = application_problems(model);
+    let problems = application_problems(model, &model.live);
     lines.extend(problems.iter().map(|problem| format!("{} {}", problem.says, problem.remedy)));
     lines.extend(model.run.reminders());
     lines.extend(change_line(model));
@@ -92,7 +85,7 @@ fn verdict(model: &Model, name: &ClusterName) -> String {
     let duration = units::duration(model.finished_ms.unwrap_or(model.run.ms));
     match verification_level(&model.run) {
         VerificationLevel::Healthy | VerificationLevel::Consistent
-            if !application_problems(model).is_empty() =>
+            if !application_problems(model, &model.live).is_empty() =>
         {
             format!("{name} is up{time}, but needs attention. Done in {duration}.")
         }
@@ -133,7 +126,7 @@ fn next_commands(model: &Model) -> Vec<String> {
 
 fn change_line(model: &Model) -> Option<String> {
     let status = model.run.change_since_verdict()?;
-    Some(format!("Since then: {}", live::headline(model, status)))
+    Some(format!("Since then: {}", polls::headline(model, status)))
 }
 
 fn continue_line(model: &Model) -> String {
@@ -156,7 +149,7 @@ fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<Str
         _ => "Check",
     };
 
-    let message = if intent == Intent::Check && model.live.hides_cause() {
+    let message = if intent == Intent::Check && model.hides_cause() {
         Some("The exercise's fault is not repaired yet.".to_owned())
     } else {
         model.failure_message()
@@ -170,4 +163,22 @@ fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<Str
         format!("  To continue   {}", command_line::to_continue(model)),
     ]);
     lines
+}
+
+/// The commands that stay in the terminal after the screen has closed.
+pub fn commands(model: &Model) -> Vec<String> {
+    let page = &model.pages.cluster.commands;
+    let of_import =
+        page.origin == PageId::Import && matches!(model.page, PageId::Commands | PageId::Import);
+    let steps = match findings::manual_repair(model, &model.live) {
+        Some(fault) => fault.manual_steps(),
+        None if of_import => page.steps.clone(),
+        None => Vec::new(),
+    };
+
+    let width = model.columns().into();
+    let parts =
+        [ManualStep::plain_rows(&steps, width), model.pages.cluster.connect.rows_on_exit(width)];
+    let parts = parts.into_iter().filter(|rows| !rows.is_empty());
+    parts.flat_map(|rows| std::iter::once(String::new()).chain(rows)).collect()
 }

@@ -39,9 +39,9 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     writer.put(cells(column), right);
 
     // The step that fails a check would give the fault of an exercise away.
-    let is_running_steps = health::checked_at(model).is_none()
-        && !model.live.hides_cause()
-        && !model.live.is_set_aside_for_exam();
+    let is_running_steps = health::checked_at(model, &model.live).is_none()
+        && !model.hides_cause()
+        && !model.is_set_aside();
     if !is_about_cluster(model) || is_running_steps {
         let width = usize::from(parts.breadcrumbs.width).saturating_sub(1);
         RowWriter::new(parts.breadcrumbs, buf).put(1, breadcrumbs(model, theme, width));
@@ -91,11 +91,11 @@ fn cluster(model: &Model) -> Option<(String, usize)> {
         // The cluster is named after its machines, whose names come with the logins.
         let is_named = wizard::page_index(model.page) >= wizard::page_index(PageId::Certificates);
         let total = model.answers.nodes.members().ok()?.len();
-        return is_named.then(|| (etcd::name(model).to_string(), total));
+        return is_named.then(|| (etcd::name(&model.answers).to_string(), total));
     };
     // While members join or leave, the cluster differs from its file.
     let total = match model.run.changes.voters().len() {
-        0 if folder::is_older(model) => model.cluster().voters().count(),
+        0 if folder::is_older(model, &model.live) => model.cluster().voters().count(),
         0 => member_count(model),
         voters => voters,
     };
@@ -110,7 +110,7 @@ fn state(model: &Model, theme: &Theme) -> Line<'static> {
     if model.run.started.is_none() || (wizard::is_open(model) && !has_changed(model)) {
         return theme.muted(NO_CHANGES).into();
     }
-    if model.live.is_set_aside_for_exam() {
+    if model.is_set_aside() {
         return theme.badge("EXAM", theme.busy).into();
     }
 
@@ -125,7 +125,7 @@ fn time_note(model: &Model) -> String {
     }
 
     if is_about_cluster(model)
-        && let Some(time) = health::checked_at(model)
+        && let Some(time) = health::checked_at(model, &model.live)
     {
         let time = if health::is_checked_just_now(model) { "just now" } else { &time };
         return format!("checked {time}");
@@ -182,7 +182,7 @@ fn run_badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
 
 fn is_paused(model: &Model) -> bool {
     let is_at_lesson = model.page == PageId::Guided && hand_over::is_idle(model);
-    is_at_lesson || model.run_until.is_some() || model.run.guidance.pause().is_some()
+    is_at_lesson || model.pacing.run_until.is_some() || model.run.guidance.pause().is_some()
 }
 
 /// Whether the run, or the user in its shell, may have changed a node.
@@ -218,7 +218,7 @@ fn is_about_cluster(model: &Model) -> bool {
             | PageId::Connect
             | PageId::Edit
             | PageId::Exercises
-    ) || model.live.shell.is_some()
+    ) || model.lab.shell.is_some()
 }
 
 /// Labels every step if the line fits `width`, otherwise only current and failed steps.

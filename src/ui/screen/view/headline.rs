@@ -9,6 +9,8 @@ use ratatui::{
 
 use crate::ui::screen::{
     Model,
+    cluster::pages::cluster::Outlook,
+    frame::PageId,
     kit::{
         layout::split_top,
         panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
@@ -16,17 +18,17 @@ use crate::ui::screen::{
         text::{self, cells},
         theme::Theme,
     },
-    lab::predictions::view as prediction,
+    lab::{additions, predictions::view as prediction},
+    model::pages::page,
 };
 
 const MAX_ROWS: usize = 2;
 
 /// Draws into the first rows of `body`, and returns the rest.
 pub(crate) fn draw(model: &Model, theme: &Theme, body: Rect, buf: &mut Buffer) -> Rect {
-    let page = model.current_page();
     let margin = Margin::new(1, 0);
     let width = usize::from(body.inner(margin).width);
-    let headline = page.headline(model, theme, width);
+    let headline = page!(model, headline(theme, width));
     let spare = MAX_ROWS.saturating_sub(headline.len());
     let (top, rest) = split_top(body, cells(headline.len()));
     RowWriter::new(top.inner(margin), buf).lines(headline);
@@ -45,7 +47,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, body: Rect, buf: &mut Buffer) -
     rest
 }
 
-/// The rows below the headline: a prediction, or else the page's note.
+/// The rows below the headline: a prediction, or else the lab's note.
 fn extra_rows(
     model: &Model,
     theme: &Theme,
@@ -53,12 +55,15 @@ fn extra_rows(
     width: usize,
     indent: &str,
 ) -> Vec<prediction::Row> {
-    let rows = prediction::rows(model, theme, body, width);
+    let rows = prediction::rows(model, &model.lab, model.prediction_topic(), theme, body, width);
     if !rows.is_empty() {
         return rows;
     }
 
-    let Some(note) = model.current_page().note(model) else { return Vec::new() };
+    let is_fine = model.page == PageId::Cluster && Outlook::of(model, &model.live).is_fine();
+    let Some(note) = is_fine.then(|| additions::note(model, &model.lab)).flatten() else {
+        return Vec::new();
+    };
     let wrapped = text::wrap(&note, width, indent, indent);
     wrapped.into_iter().map(|row| (Line::from(row), Vec::new())).collect()
 }

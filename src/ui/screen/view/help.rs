@@ -19,7 +19,7 @@ use crate::{
             text::{self, cells},
             theme::Theme,
         },
-        model::key_hints,
+        model::{key_hints, pages::page},
     },
 };
 
@@ -63,11 +63,10 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
 
 fn draw_lines(model: &Model, theme: &Theme, mut inner: RowWriter<'_>) {
     let lines = lines(model, theme, inner.width());
-    let page = model.current_page();
     model.scroll.draw(&mut inner, |writer| {
         // Where `w` is text, the help explains the page too.
         if model.outline().has_fields() {
-            page.draw_sidebar(model, theme, writer);
+            page!(model, draw_sidebar(theme, writer));
             writer.blank();
         }
         writer.lines(lines.iter().cloned());

@@ -10,7 +10,7 @@ use ratatui::{
 
 use crate::ui::screen::{
     KeyHint, Model,
-    frame::mouse::Target,
+    frame::{Source, mouse::Target},
     key_hints,
     kit::{
         keymap::Command,
@@ -31,7 +31,11 @@ pub(crate) fn status_rows(model: &Model, width: u16) -> Vec<String> {
     let width = usize::from(width).saturating_sub(2);
     let mut rows = text::wrap(&status_line(model), width, "", "");
     // An export draws its caption over the last two rows.
-    text::truncate_lines(&mut rows, if model.is_export { 1 } else { MAX_STATUS_ROWS }, width);
+    text::truncate_lines(
+        &mut rows,
+        if model.source == Source::Export { 1 } else { MAX_STATUS_ROWS },
+        width,
+    );
     rows
 }
 

@@ -16,6 +16,7 @@ use crate::ui::screen::{
         text::cells,
         theme::Theme,
     },
+    model::pages::page,
 };
 
 /// The content's width at 80×24, which it keeps beside *Why*.
@@ -33,14 +34,16 @@ pub(crate) fn draw(
     parts: &Parts,
     buf: &mut Buffer,
 ) {
-    let page = model.current_page();
-    let min_rows =
-        if page.fills_window(model) { MIN_ROWS_FOR_SPACING_IF_FULL } else { MIN_ROWS_FOR_SPACING };
+    let min_rows = if page!(model, fills_window()) {
+        MIN_ROWS_FOR_SPACING_IF_FULL
+    } else {
+        MIN_ROWS_FOR_SPACING
+    };
     let spacing = usize::from(parts.body.height >= min_rows);
     let mut writer = RowWriter::new(parts.body.inner(Margin::new(1, 0)), buf);
     writer.take(spacing);
     if question.title.is_empty() {
-        writer.lines(page.headline(model, theme, writer.width()));
+        writer.lines(page!(model, headline(theme, writer.width())));
     } else {
         writer.wrapped("", "", &question.title, theme.strong);
     }
@@ -54,10 +57,10 @@ pub(crate) fn draw(
     let has_why = parts.body.width >= MIN_WIDTH_FOR_SIDEBAR
         && model.replay.is_none()
         && parts.sidebar.is_none()
-        && !page.fills_window(model);
+        && !page!(model, fills_window());
     let why_width = if has_why { (area.width - CONTENT_WIDTH).min(MAX_WHY_WIDTH) } else { 0 };
     let (body, why) = split_right(area, why_width);
-    page.draw(model, theme, &Parts { body, ..*parts }, buf);
+    page!(model, draw(theme, &Parts { body, ..*parts }, buf));
     if has_why {
         draw_why(model, theme, used_rows(body, buf), why, buf);
     }
@@ -66,7 +69,7 @@ pub(crate) fn draw(
 /// Draws *Why* at least as tall as the content beside it.
 fn draw_why(model: &Model, theme: &Theme, content_rows: u16, area: Rect, buf: &mut Buffer) {
     let rows = Panel::measure(&mut RowWriter::new(area, buf), |writer| {
-        model.current_page().draw_sidebar(model, theme, writer);
+        page!(model, draw_sidebar(theme, writer));
     });
     if rows > 0 {
         let (area, _) = split_top(area, cells(rows).saturating_add(FRAME_ROWS).max(content_rows));

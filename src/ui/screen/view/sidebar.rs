@@ -12,7 +12,8 @@ use crate::ui::screen::{
         text::cells,
         theme::Theme,
     },
-    run::widgets::cluster_panel,
+    model::pages::page,
+    run::widgets::{cluster_panel, lesson},
     wizard::widgets::sketch,
 };
 
@@ -22,14 +23,14 @@ const MIN_SPARE_ROWS: u16 = 9;
 fn title(model: &Model) -> String {
     match model.lesson() {
         Some(step) if model.overlay == Some(Overlay::Why) => step.title().to_owned(),
-        _ => model.current_page().sidebar_title(model),
+        _ => page!(model, sidebar_title()),
     }
 }
 
 /// Draws the sidebar, and below it a picture of the cluster once its members have run.
 pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let rows = Panel::measure(&mut RowWriter::new(area, buf), |writer| {
-        model.current_page().draw_sidebar(model, theme, writer);
+        draw_text(model, theme, writer);
     });
     let (text, spare) = split_top(area, cells(rows).saturating_add(FRAME_ROWS));
 
@@ -38,13 +39,19 @@ pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Bu
     }
     draw(model, theme, RowWriter::new(text, buf));
 
-    if spare.height < MIN_SPARE_ROWS || !model.current_page().has_picture(model) {
+    if spare.height < MIN_SPARE_ROWS || !page!(model, has_picture()) {
         return;
     }
     let (picture, _) = split_top(spare, cluster_panel::rows(area.width));
     if model.page == PageId::Welcome {
-        sketch::draw_example(model, theme, &vec![true; model.machine_count()], picture, buf);
-    } else if !model.run.history.moments().is_empty() && !model.live.is_set_aside_for_exam() {
+        sketch::draw_example(
+            model,
+            theme,
+            &vec![true; model.pages.wizard.welcome.machine_count()],
+            picture,
+            buf,
+        );
+    } else if !model.run.history.moments().is_empty() && !model.is_set_aside() {
         cluster_panel::draw(model, theme, picture, buf);
     }
 }
@@ -52,8 +59,7 @@ pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Bu
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     let is_overlay = model.overlay == Some(Overlay::Why);
     let mut writer = Panel::new(title(model)).active(is_overlay).fill(theme, &mut writer, 0);
-    let content =
-        |writer: &mut RowWriter<'_>| model.current_page().draw_sidebar(model, theme, writer);
+    let content = |writer: &mut RowWriter<'_>| draw_text(model, theme, writer);
     if is_overlay {
         model.scroll.draw(&mut writer, content);
     } else {
@@ -61,4 +67,11 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     }
     let key = if model.typing() { "F1" } else { "w" };
     writer.overflow_hint(theme.more(if is_overlay { "PgDn" } else { key }));
+}
+
+fn draw_text(model: &Model, theme: &Theme, writer: &mut RowWriter<'_>) {
+    match model.picked_lesson.filter(|_| model.overlay == Some(Overlay::Why)) {
+        Some(step) => lesson::sections(model, &lesson::of(model, step), theme, writer, true),
+        None => page!(model, draw_sidebar(theme, writer)),
+    }
 }

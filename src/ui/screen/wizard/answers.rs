@@ -7,6 +7,8 @@ pub mod draft;
 pub mod etcd;
 pub mod nodes;
 
+use super::menu_item::MenuItem;
+
 /// The state of each page that asks about a new cluster.
 #[derive(Debug, Default)]
 pub struct Answers {
@@ -18,4 +20,5 @@ pub struct Answers {
     pub etcd: etcd::State,
     /// The client addresses that the new cluster's firewalls admit.
     pub clients: clients::State,
+    pub menu_choice: Option<MenuItem>,
 }

@@ -2,7 +2,10 @@
 //!
 //! Pages with nothing to ask are skipped. Going back reaches Access anyway, and loses no answer.
 
-use super::answers::{access, certificates, clients, etcd, nodes};
+use super::{
+    Answers,
+    answers::{access, certificates, clients, etcd, nodes},
+};
 use crate::ui::screen::frame::{Context, Effect, OpenedFrom, PageId, StepStatus};
 
 /// The pages between Welcome and Review, in order, with their breadcrumb labels.
@@ -21,10 +24,10 @@ pub(crate) fn is_open(cx: &Context) -> bool {
 }
 
 /// The wizard skips pages that need no input.
-fn needs_input(cx: &Context, page: PageId) -> bool {
+fn needs_input(cx: &Context, answers: &Answers, page: PageId) -> bool {
     match page {
-        PageId::Access => access::is_unfinished(cx),
-        PageId::Clients => clients::is_asked(cx),
+        PageId::Access => access::is_unfinished(cx, answers),
+        PageId::Clients => clients::is_asked(answers),
         _ => true,
     }
 }
@@ -39,38 +42,38 @@ pub(crate) fn page_index(page: PageId) -> Option<usize> {
     PAGES.iter().position(|(p, _)| *p == page)
 }
 
-pub(crate) fn go_to(cx: &mut Context, page: PageId) -> Vec<Effect> {
+pub(crate) fn go_to(cx: &mut Context, answers: &mut Answers, page: PageId) -> Vec<Effect> {
     if page == PageId::Certificates {
-        cx.answers.certificates.on_nodes.has_seen_access = access::is_open(cx);
+        answers.certificates.on_nodes.has_seen_access = access::is_open(cx);
     }
     cx.page = page;
     if page == PageId::Access {
-        return access::open(cx);
+        return access::open(cx, answers);
     }
     // Logins are tried as soon as there are rows; rows already tried are skipped.
-    let mut effects = nodes::start_logins(cx);
+    let mut effects = nodes::start_logins(answers);
     if page == PageId::Certificates {
-        effects.extend(certificates::on_open(cx));
+        effects.extend(certificates::on_open(cx, answers));
     }
     effects
 }
 
 /// Opens the next page with something to ask; after the last one, saves the cluster.
-pub(crate) fn go_forward(cx: &mut Context) -> Vec<Effect> {
+pub(crate) fn go_forward(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
     let from = page_index(cx.page).map_or(0, |index| index + 1);
     let mut after = PAGES.iter().skip(from).map(|(page, _)| *page);
-    match after.find(|page| needs_input(cx, *page)) {
-        Some(page) => go_to(cx, page),
-        None => etcd::save(cx),
+    match after.find(|page| needs_input(cx, answers, *page)) {
+        Some(page) => go_to(cx, answers, page),
+        None => etcd::save(cx, answers),
     }
 }
 
 /// Opens the previous page, or Welcome if there is none.
-pub(crate) fn go_back(cx: &mut Context) -> Vec<Effect> {
+pub(crate) fn go_back(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
     let to = page_index(cx.page).unwrap_or_default();
     let mut before = PAGES.iter().take(to).rev().map(|(page, _)| *page);
-    match before.find(|page| *page == PageId::Access || needs_input(cx, *page)) {
-        Some(PageId::Access) => return access::reopen(cx),
+    match before.find(|page| *page == PageId::Access || needs_input(cx, answers, *page)) {
+        Some(PageId::Access) => return access::reopen(answers),
         Some(page) => cx.page = page,
         None => cx.page = PageId::Welcome,
     }
@@ -78,15 +81,17 @@ pub(crate) fn go_back(cx: &mut Context) -> Vec<Effect> {
 }
 
 /// The wizard's steps and their status. Access is done once every login works.
-pub(crate) fn breadcrumbs(cx: &Context) -> Vec<(StepStatus, &'static str)> {
+pub(crate) fn breadcrumbs(cx: &Context, answers: &Answers) -> Vec<(StepStatus, &'static str)> {
     let after = [(PageId::Review, "Review"), (PageId::Run, "Run")];
     let mut pages: Vec<_> = PAGES.iter().copied().chain(after).collect();
-    pages.retain(|(page, _)| *page != PageId::Clients || cx.page == *page || clients::is_asked(cx));
+    pages.retain(|(page, _)| {
+        *page != PageId::Clients || cx.page == *page || clients::is_asked(answers)
+    });
     let step =
         page_index(cx.page).and_then(|index| PAGES.get(index)).map_or(cx.page, |step| step.0);
     let current = pages.iter().position(|(page, _)| *page == step).unwrap_or_default();
 
-    let rows = access::rows(cx);
+    let rows = access::rows(answers);
     let is_logged_in = rows.iter().all(|row| row.address.is_none() || row.is_logged_in());
     let status = |index: usize, page: PageId| match StepStatus::for_index(index, current) {
         StepStatus::Done if page == PageId::Access && !is_logged_in => StepStatus::Pending,

@@ -43,11 +43,11 @@ fn a_reinstalled_machine_is_replaced_but_not_behind_a_changed_jump_host() {
     let mut scene = with_fault("++x", [found(Key::HOST_KEY_CHANGED, Some(&node(3)), reason())]);
     assert_shows(&scene.model, &["its host key has changed", "▸ Replace icc-etcd-3"], &["Repair"]);
     assert!(matches!(enter(&mut scene.model)[..], [Effect::Exit(Exit::Requested)]));
-    assert_eq!(scene.model.request.command("pg"), "quorate replace icc-etcd-3 pg");
+    assert_eq!(scene.model.inputs.request.command("pg"), "quorate replace icc-etcd-3 pg");
 
     let scene =
         with_fault("++x", [found(Key::HOST_KEY_CHANGED_JUMP_HOST, Some(&node(3)), reason())]);
-    assert_eq!(fixes::offers(&scene.model), []);
+    assert_eq!(fixes::offers(&scene.model, &scene.model.live), []);
 }
 
 #[test]
@@ -62,11 +62,14 @@ fn a_fix_that_needs_a_decision_is_never_selected_and_repeats_no_finished_operati
     ] {
         let remedy = diagnosis.clone().for_cluster("pg").finding().remedy;
         let mut model = with_fault("++x", [diagnosis]).model;
-        assert!(!matches!(model.pages.cluster.selected(&model), Some(ClusterAction::Fix(_))));
+        assert!(!matches!(
+            model.pages.cluster.dashboard.selected(&model, &model.live),
+            Some(ClusterAction::Fix(_))
+        ));
 
-        model.request = Arc::new(Operation::Recover.into());
+        model.inputs_mut().request = Arc::new(Operation::Recover.into());
         open(&mut model, ClusterAction::Fix(kind));
-        let command = model.request.command("pg");
+        let command = model.inputs.request.command("pg");
         assert!(remedy.contains(&command) && command != "quorate up pg", "{command}: {remedy}");
     }
 }

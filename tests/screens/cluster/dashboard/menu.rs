@@ -10,6 +10,7 @@ use quorate::{
             live::repair_options::RepairOptions,
             pages::cluster::{ClusterAction, choices},
         },
+        lab::menu::MenuEntry,
         update,
     },
 };
@@ -22,8 +23,9 @@ use super::{
 /// Real machines, with *Connect Patroni* as the first entry.
 fn for_patroni() -> Scene {
     let mut scene = Scene::new(3, SHORT);
-    (scene.model.mode, scene.model.used_for) = (RunMode::default(), Some(Application::Patroni));
-    scene.model.pages.cluster.focus.reset();
+    scene.model.mode = RunMode::default();
+    scene.model.inputs_mut().used_for = Some(Application::Patroni);
+    scene.model.pages.cluster.dashboard.focus.reset();
     assert_shows(&scene.model, &["▸ Connect Patroni"], &[]);
     scene
 }
@@ -67,7 +69,7 @@ fn an_entry_that_stays_keeps_the_selection() {
 fn repair_is_selected_only_after_the_menu_has_shown_no_selection() {
     let mut scene = for_patroni();
     scene.poll("++x");
-    assert_eq!(scene.model.pages.cluster.selected(&scene.model), None);
+    assert_eq!(scene.model.pages.cluster.dashboard.selected(&scene.model, &scene.model.live), None);
     scene.finish(JobResult::RepairChecked(CAN_REPAIR));
     assert!(matches!(press(&mut scene, KeyCode::Enter)[..], [Effect::Exit(Exit::Repair)]));
     scene.poll("+++");
@@ -100,7 +102,10 @@ fn a_poll_during_a_run_selects_nothing() {
     let mut scene = for_patroni();
     let ended = scene.model.run.state.ended.take();
     scene.model.page = PageId::Guided;
-    assert!(scene.model.running() && !choices(&scene.model).contains(&ClusterAction::Connect));
+    assert!(
+        scene.model.running()
+            && !choices(&scene.model, &scene.model.live).contains(&ClusterAction::Connect)
+    );
     for signs in ["++x", "+++"] {
         scene.finish(JobResult::Refreshed(Box::new(scene.status(signs))));
     }
@@ -124,13 +129,20 @@ fn each_user_gets_six_entries_and_reaches_the_others_under_more() {
         scene.model.capabilities.backups = true;
         assert_eq!(entries(&scene), first_row);
 
-        let all = choices(&scene.model);
-        assert!(all.contains(&ClusterAction::Drill) && all.contains(&ClusterAction::Replay));
+        let all = choices(&scene.model, &scene.model.live);
+        assert!(
+            all.contains(&ClusterAction::from(MenuEntry::Drill))
+                && all.contains(&ClusterAction::Replay)
+        );
         for action in all {
             if crate::ui_text(&scene.model).contains("▸ More") {
                 assert!(press(&mut scene, KeyCode::Enter).is_empty());
             }
-            assert_shows(&scene.model, &[&format!("▸ {}", action.title(&scene.model))], &[]);
+            assert_shows(
+                &scene.model,
+                &[&format!("▸ {}", action.title(&scene.model, &scene.model.live))],
+                &[],
+            );
             assert!(entries(&scene).len() <= 6);
             press(&mut scene, KeyCode::Right);
         }
@@ -163,7 +175,7 @@ fn keys_without_a_hint_still_work() {
 #[test]
 fn the_repair_takes_a_selection_that_the_user_has_not_moved() {
     let mut scene = for_patroni();
-    scene.model.used_for = None;
+    scene.model.inputs_mut().used_for = None;
     assert_shows(&scene.model, &["▸ Make changes"], &[]);
 
     scene.poll("++x");

@@ -1,6 +1,6 @@
 //! A course as a whole: its list, its exam, and a teacher's own texts.
 
-use quorate::app::report_file::SavedReport;
+use quorate::{app::report_file::SavedReport, ui::screen::lab::menu::MenuEntry};
 
 use super::*;
 use crate::shared::snapshots::assert_snapshot;
@@ -9,7 +9,7 @@ use crate::shared::snapshots::assert_snapshot;
 fn the_list_leads_from_the_setup_to_the_report() {
     let mut lab = Lab::new(HEALTHY);
     lab.assert_shows(&["Exercises   Make changes   Connect   Report"], &[]);
-    lab.choose(ClusterAction::Exercises);
+    lab.choose(ClusterAction::from(MenuEntry::Exercises));
     assert_snapshot!("course-start", lab.text());
     lab.press(&[KeyCode::End]);
     let effects = update(&mut lab.model, Msg::Key(Enter.into()));
@@ -28,7 +28,7 @@ fn the_list_keeps_what_an_earlier_visit_did_by_hand() {
     let node = first.model.run.nodes.iter().find(|node| !node.by_hand.is_empty());
     let step = node.expect("work by hand").by_hand[0].title();
     let mut next = Lab::resume(&in_use(AGREES), &first.log);
-    next.choose(ClusterAction::Exercises);
+    next.choose(ClusterAction::from(MenuEntry::Exercises));
     assert!(words(&next.text()).contains(&format!("✓ {step} by you")), "{}", next.text());
 }
 
@@ -38,7 +38,7 @@ fn in_exam() -> Lab {
     lab.press(&[Enter]);
     insta::allow_duplicates! { assert_snapshot!("exam-start", lab.text()); }
     lab.press(&[Enter]);
-    assert!(lab.model.live.exercise.is_none(), "Enter alone starts no exam");
+    assert!(lab.model.lab.exercise.is_none(), "Enter alone starts no exam");
     lab.answer("Start the exam");
     lab.print(b"# ");
     lab
@@ -99,7 +99,7 @@ fn a_teachers_longest_texts_can_be_read_to_their_end_at_80_by_24() {
     let files = [("course.toml", "title = 'Long'"), ("exercises/1-a/exercise.toml", &tutorial)];
     let course = Course::parse(files.into_iter().collect()).expect("a course");
     let mut lab = Lab::new(HEALTHY);
-    lab.model.course = course;
+    lab.model.inputs_mut().course = course;
     lab.select(&course.exercises[0]);
     lab.assert_shows(&[&title, "summed"], &[]);
     lab.start(&course.exercises[0]);
@@ -118,7 +118,7 @@ fn a_teachers_longest_texts_can_be_read_to_their_end_at_80_by_24() {
 fn on_own_machines() -> Lab {
     let mut lab = Lab::new(HEALTHY);
     lab.model.mode = RunMode::Live;
-    lab.model.run.course = Some(Box::new(lab.model.course.syllabus.clone()));
+    lab.model.run.course = Some(Box::new(lab.model.inputs.course.syllabus.clone()));
     lab
 }
 
@@ -128,7 +128,7 @@ fn only_harmless_exercises_start_on_machines_that_are_not_disposable() {
     for exercise in &Course::built_in().exercises {
         let mut lab = on_own_machines();
         lab.start(exercise);
-        if lab.model.live.exercise.is_some() {
+        if lab.model.lab.exercise.is_some() {
             started.push(exercise.name);
         } else {
             lab.assert_shows(&["disposable = true"], &["Enter start", "Surprise me", "Esc close"]);
@@ -144,7 +144,7 @@ fn only_harmless_exercises_start_on_machines_that_are_not_disposable() {
 #[test]
 fn missing_predictions_lead_to_the_drill_and_the_rest_is_answered_in_the_list() {
     let select_predictions = |lab: &mut Lab| {
-        lab.choose(ClusterAction::Exercises);
+        lab.choose(ClusterAction::from(MenuEntry::Exercises));
         lab.press(&[KeyCode::Up; 9]);
         lab.move_to("▸ Predictions");
     };
@@ -182,8 +182,8 @@ fn the_report_and_the_farewell_follow_the_cluster_after_the_verdict() {
 #[test]
 fn without_a_course_the_list_has_no_locked_exercise() {
     let mut lab = on_own_machines();
-    lab.model.course = Course::handout();
-    lab.choose(ClusterAction::Exercises);
+    lab.model.inputs_mut().course = Course::handout();
+    lab.choose(ClusterAction::from(MenuEntry::Exercises));
     assert_snapshot!("course-handout", lab.text());
 }
 
@@ -203,7 +203,7 @@ fn a_report_from_a_universitys_machines_asks_for_the_name() {
 #[test]
 fn a_lab_on_a_universitys_machines_starts_over_only_with_its_name_typed() {
     let mut lab = on_own_machines();
-    lab.choose(ClusterAction::StartOver);
+    lab.choose(ClusterAction::from(MenuEntry::StartOver));
     lab.press(&[Enter, Enter]);
     assert_eq!(lab.exit, None);
 

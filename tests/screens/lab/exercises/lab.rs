@@ -19,11 +19,12 @@ use quorate::{
         screen::{
             Capabilities, Context, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand,
             RunMode,
-            cluster::{
-                live::{self, Attempt},
-                pages::cluster::{ClusterAction, choices},
+            cluster::pages::cluster::{ClusterAction, choices},
+            lab::{
+                LabState,
+                exercise::{Attempt, ExerciseJob, ExerciseReport},
+                menu::MenuEntry,
             },
-            lab::exercise::{ExerciseJob, ExerciseReport},
             update,
         },
     },
@@ -59,8 +60,9 @@ impl Lab {
             log.replace("run_ended", "judged").replace(r#""practice":false"#, r#""practice":true"#);
         let intent = if log.contains(r#""intent":"check""#) { Intent::Check } else { Intent::Up };
         let lab = runs::continued_lab(runs::split(earlier).into_iter().rev());
-        let live = live::State::after(Course::built_in(), &lab);
-        let mut model = Model::from(Context { live, ..Context::default() });
+        let mut model = Model::from(Context::default());
+        model.lab = LabState::after(Course::built_in(), &lab);
+        model.sync();
         (model.mode, model.window) = (RunMode::Practice, (80, 24));
         model.capabilities =
             Capabilities { refresh: true, exercises: true, ..Capabilities::for_intent(intent) };
@@ -93,7 +95,7 @@ impl Lab {
     }
 
     pub(super) fn print(&mut self, output: &[u8]) {
-        let node = self.model.pages.by_hand.node.clone().expect("an open shell");
+        let node = self.model.pages.lab.by_hand.node.clone().expect("an open shell");
         self.send(Msg::Shell(node, output.to_vec()));
     }
 
@@ -178,13 +180,13 @@ impl Lab {
     }
 
     pub(super) fn choose(&mut self, action: ClusterAction) {
-        assert!(choices(&self.model).contains(&action), "{action:?}");
-        self.model.pages.cluster.choose(action);
+        assert!(choices(&self.model, &self.model.live).contains(&action), "{action:?}");
+        self.model.pages.cluster.dashboard.choose(action);
         self.press(&[Enter]);
     }
 
     pub(super) fn break_with(&mut self, title: &str) {
-        self.choose(ClusterAction::InjectFault);
+        self.choose(ClusterAction::from(MenuEntry::InjectFault));
         for _ in 0..Course::built_in().exercises.len() + 2 {
             if !self.text().contains(&format!("▸ {title}")) {
                 self.press(&[Down]);
@@ -200,7 +202,7 @@ impl Lab {
     }
 
     pub(super) fn attempt(&self) -> &Attempt {
-        self.model.live.exercise.as_ref().expect("an exercise")
+        self.model.lab.exercise.as_ref().expect("an exercise")
     }
 
     /// The indices of the nodes that the exercise is on.
@@ -212,7 +214,7 @@ impl Lab {
 
     pub(super) fn select(&mut self, exercise: &Exercise) {
         if self.model.page == PageId::Cluster {
-            self.choose(ClusterAction::Exercises);
+            self.choose(ClusterAction::from(MenuEntry::Exercises));
         }
         self.press(&[KeyCode::Home]);
         self.move_to(&format!("▸ {}", exercise.public_title()));

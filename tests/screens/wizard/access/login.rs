@@ -307,10 +307,10 @@ fn an_invalid_user_stays_in_the_field_and_gets_no_password() {
 fn the_user_and_the_key_file_go_into_the_cluster_file_and_the_draft() {
     let mut model = with_key_file();
     type_keys(&mut model, "↑↑jo\n");
-    let login = etcd::cluster(&model).expect("a cluster").login;
+    let login = etcd::cluster(&model.answers).expect("a cluster").login;
     assert_eq!((login.user, login.identity), (Some("jo".into()), Some("~/cloud.pem".into())));
 
-    let draft = Draft::from_context(&model).expect("a draft");
+    let draft = Draft::unless_empty(&model, &model.answers).expect("a draft");
     assert_eq!([draft.user, draft.key_file], ["jo", "~/cloud.pem"]);
 }
 

@@ -4,7 +4,7 @@ use super::FixOffer;
 use crate::{
     event::words::number,
     logic::findings::{Fix, FixKind},
-    ui::screen::{cluster::live, frame::Context},
+    ui::screen::{frame::Context, run::polls},
 };
 
 impl FixOffer {
@@ -15,7 +15,7 @@ impl FixOffer {
             Fix::Renew => "Renew certificates",
             Fix::Recover => "Recover",
             // Courses call the page by its name.
-            Fix::Restore if cx.live.fault().is_some() => "Backups",
+            Fix::Restore if cx.planned_fault().is_some() => "Backups",
             Fix::Restore => "Restore a backup",
             Fix::Compact => "Free space",
             Fix::EnableTls => "Move to TLS",
@@ -27,7 +27,7 @@ impl FixOffer {
             Fix::StartOver { .. } => "Start over",
             Fix::Keep(_) => "Keep it",
             Fix::RestoreWithout { gone, .. } | Fix::RecoverWithout { gone } => {
-                let is_new = |name: &&String| !cx.request.consents.gone.contains(name);
+                let is_new = |name: &&String| !cx.inputs.request.consents.gone.contains(name);
                 match gone.iter().filter(is_new).collect::<Vec<_>>().as_slice() {
                     [member] => return format!("Continue without {member}"),
                     _ => "Continue without these members",
@@ -122,9 +122,10 @@ pub(crate) fn enter_label(kind: FixKind) -> &'static str {
 }
 
 fn describe_repair(cx: &Context) -> String {
-    let down = live::down_members(cx);
-    let are_stopped =
-        down.iter().all(|member| live::down_cause(cx, member).is_some_and(|cause| cause.can_start));
+    let down = polls::down_members(cx);
+    let are_stopped = down
+        .iter()
+        .all(|member| polls::down_cause(cx, member).is_some_and(|cause| cause.can_start));
     if down.is_empty() || !are_stopped {
         return "Repair shows what it would change, and asks first.".to_owned();
     }

@@ -9,15 +9,18 @@ use crate::{
         steps::{Consents, Operation, Request},
     },
     ui::screen::{
-        cluster::operations::{self, COMPACT},
+        cluster::{
+            Live,
+            operations::{self, COMPACT},
+        },
         frame::{Context, Destination, Dialog, DialogKind, Effect, Exit, JobError, PageId},
         model::job::{Artifact, CertificateFiles, Job},
     },
 };
 
 /// Does nothing if the fix is no longer offered.
-pub(crate) fn start(cx: &mut Context, kind: FixKind) -> Vec<Effect> {
-    let Some(offer) = find(cx, kind) else { return Vec::new() };
+pub(crate) fn start(cx: &mut Context, live: &mut Live, kind: FixKind) -> Vec<Effect> {
+    let Some(offer) = find(cx, live, kind) else { return Vec::new() };
     let open = |page| vec![Effect::Open(Destination::Page(page))];
     let save = |artifact| vec![Effect::Job(Job::SaveArtifact(artifact))];
 
@@ -25,31 +28,33 @@ pub(crate) fn start(cx: &mut Context, kind: FixKind) -> Vec<Effect> {
     match offer.fix {
         Fix::Up => vec![Effect::Exit(Exit::Repair)],
         Fix::AcceptHostKeys => vec![Effect::Exit(Exit::Check)],
-        Fix::Compact => cx.start(COMPACT),
-        Fix::Replace { node } if is_advised => cx.start(Operation::Replace(node)),
+        Fix::Compact => Effect::start(COMPACT),
+        Fix::Replace { node } if is_advised => Effect::start(Operation::Replace(node)),
         Fix::Replace { node } => operations::start(cx, Operation::Replace(node)),
-        Fix::Restart => cx.start(Operation::Restart { before_ms: cx.timestamp().as_millisecond() }),
-        Fix::Keep(keep) => cx.start(keep),
-        Fix::EnableTls => cx.start(on_same_cluster(cx, Operation::EnableTls)),
-        Fix::Recover => cx.start(on_same_cluster(cx, Operation::Recover)),
+        Fix::Restart => {
+            Effect::start(Operation::Restart { before_ms: cx.timestamp().as_millisecond() })
+        }
+        Fix::Keep(keep) => Effect::start(keep),
+        Fix::EnableTls => Effect::start(on_same_cluster(cx, Operation::EnableTls)),
+        Fix::Recover => Effect::start(on_same_cluster(cx, Operation::Recover)),
 
         Fix::TakeOver { nodes } | Fix::MoveAside { nodes } | Fix::StartOver { nodes, .. } => {
-            consent(cx, |consents| consents.move_aside.extend(nodes))
+            consent(cx, live, |consents| consents.move_aside.extend(nodes))
         }
-        Fix::Adopt { cluster } => consent(cx, |consents| consents.adopt = Some(cluster)),
-        Fix::AcceptOlderFile => consent(cx, |consents| consents.accept_older_file = true),
-        Fix::RestoreWithout { gone, .. } => consent(cx, |consents| consents.gone = gone),
+        Fix::Adopt { cluster } => consent(cx, live, |consents| consents.adopt = Some(cluster)),
+        Fix::AcceptOlderFile => consent(cx, live, |consents| consents.accept_older_file = true),
+        Fix::RestoreWithout { gone, .. } => consent(cx, live, |consents| consents.gone = gone),
         Fix::RecoverWithout { gone } => {
-            let consents = Consents { gone, ..open_request(cx).consents };
-            cx.start(Request { operation: Operation::Recover, consents })
+            let consents = Consents { gone, ..open_request(cx, live).consents };
+            Effect::start(Request { operation: Operation::Recover, consents })
         }
         Fix::Remove { member } => {
-            let mut request = open_request(cx);
+            let mut request = open_request(cx, live);
             if request.operation.replaced().is_none() {
                 request.operation = Operation::Apply;
             }
             request.consents.remove.push(member);
-            cx.start(request)
+            Effect::start(request)
         }
 
         Fix::Restore | Fix::Backup => open(PageId::Backups),
@@ -78,6 +83,7 @@ pub(crate) fn writes_files(kind: FixKind) -> bool {
 /// Continues a fix whose first step was to write files on this computer.
 pub(crate) fn on_files_written(
     cx: &mut Context,
+    live: &mut Live,
     files: CertificateFiles,
     result: Result<String, JobError>,
 ) -> Vec<Effect> {
@@ -88,7 +94,7 @@ pub(crate) fn on_files_written(
         }
     };
 
-    let has_failed_change = shows_failed_change(cx);
+    let has_failed_change = shows_failed_change(cx, live);
     let exit = match files {
         CertificateFiles::Requests => {
             cx.notice = Some(format!("Requests saved: {}", cx.path(Path::new(&path))));
@@ -100,23 +106,25 @@ pub(crate) fn on_files_written(
             Exit::Requested
         }
         CertificateFiles::RootUserOfNodes => Exit::Check,
-        CertificateFiles::RootUser => after_new_certificates(cx),
+        CertificateFiles::RootUser => after_new_certificates(cx, live),
         // Only `up` changes the CA on the nodes.
-        _ if has_failed_change && cx.request.operation == Operation::Apply => Exit::Requested,
+        _ if has_failed_change && cx.inputs.request.operation == Operation::Apply => {
+            Exit::Requested
+        }
         _ => Exit::Repair,
     };
     vec![Effect::Exit(exit)]
 }
 
 /// Continues the operation that needed the certificates, if it installs them. Otherwise, `up` does.
-pub(crate) fn after_new_certificates(cx: &Context) -> Exit {
-    let continues = match cx.request.operation {
+pub(crate) fn after_new_certificates(cx: &Context, live: &Live) -> Exit {
+    let continues = match cx.inputs.request.operation {
         Operation::Apply | Operation::Replace(_) | Operation::Restart { .. } => true,
         // These must not run twice.
         Operation::Recover | Operation::Restore(_) | Operation::EnableTls => !cx.run.went,
         Operation::Defragment(_) | Operation::Reset { .. } => false,
     };
-    if continues && shows_failed_change(cx) { Exit::Requested } else { Exit::Repair }
+    if continues && shows_failed_change(cx, live) { Exit::Requested } else { Exit::Repair }
 }
 
 fn ask(cx: &mut Context, dialog: Dialog) -> Vec<Effect> {
@@ -125,11 +133,11 @@ fn ask(cx: &mut Context, dialog: Dialog) -> Vec<Effect> {
 }
 
 /// The request that has failed, or else a plain `up`. A finished restore must never run again.
-fn open_request(cx: &Context) -> Request {
-    if !shows_failed_change(cx) {
+fn open_request(cx: &Context, live: &Live) -> Request {
+    if !shows_failed_change(cx, live) {
         return Request::default();
     }
-    let mut request = Request::clone(&cx.request);
+    let mut request = Request::clone(&cx.inputs.request);
     // That finding names every member whose data differs, and the others' data must stay.
     if cx.run.findings.iter().any(|finding| finding.id == FindingId::DataDiffers) {
         request.consents.move_aside.clear();
@@ -138,18 +146,18 @@ fn open_request(cx: &Context) -> Request {
 }
 
 /// Starts the open request with one more consent, or `up` if its operation takes none.
-fn consent(cx: &mut Context, add: impl FnOnce(&mut Consents)) -> Vec<Effect> {
-    let mut request = open_request(cx);
+fn consent(cx: &mut Context, live: &mut Live, add: impl FnOnce(&mut Consents)) -> Vec<Effect> {
+    let mut request = open_request(cx, live);
     if !request.operation.takes_consents() {
         request.operation = Operation::Apply;
     }
     add(&mut request.consents);
-    cx.start(request)
+    Effect::start(request)
 }
 
 /// Another operation, with the `--adopt` that this run had.
 fn on_same_cluster(cx: &Context, operation: Operation) -> Request {
     let mut request = Request::from(operation);
-    request.consents.adopt = cx.request.consents.adopt;
+    request.consents.adopt = cx.inputs.request.consents.adopt;
     request
 }

@@ -9,9 +9,10 @@ use crate::{
         findings::Diagnosis,
     },
     ui::screen::{
-        cluster::live,
+        cluster::Live,
         frame::{Context, Effect, PageId},
         model::job::Job,
+        run::polls,
     },
 };
 
@@ -29,63 +30,63 @@ pub struct State {
 }
 
 /// Starts a check whenever the Cluster page opens, and then from time to time.
-pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
-    let can_check = cx.capabilities.save && cx.capabilities.refresh && cx.replay.is_none();
+pub(crate) fn tick(cx: &Context, live: &mut Live) -> Vec<Effect> {
+    let can_check = cx.capabilities.save && cx.capabilities.refresh && !cx.is_replay();
     if !can_check || cx.page != PageId::Cluster {
-        cx.applications.checked_at = None;
+        live.applications.checked_at = None;
         return Vec::new();
     }
-    if cx.applications.checked_at.is_some_and(|last| cx.now < last + CHECK_INTERVAL) {
+    if live.applications.checked_at.is_some_and(|last| cx.now < last + CHECK_INTERVAL) {
         return Vec::new();
     }
 
-    cx.applications.checked_at = Some(cx.now);
+    live.applications.checked_at = Some(cx.now);
     let mut effects = vec![Effect::Job(Job::CheckApplications)];
-    if live::is_visible(cx) && !live::is_cut_off(cx) {
+    if polls::is_visible(cx) && !polls::is_cut_off(cx) {
         effects.push(Effect::Job(Job::CheckStatus));
     }
     effects
 }
 
-pub(crate) fn on_checked(cx: &mut Context, statuses: Option<Vec<ClientStatus>>) {
-    cx.applications.statuses = statuses;
+pub(crate) fn on_checked(live: &mut Live, statuses: Option<Vec<ClientStatus>>) {
+    live.applications.statuses = statuses;
 }
 
 /// A check that has reached no member must not replace what is known.
-pub(crate) fn on_status_checked(cx: &mut Context, mut found: StatusFindings) {
-    let known_end = cx.status_findings.as_ref().and_then(|known| known.certificate_end_unix);
+pub(crate) fn on_status_checked(live: &mut Live, mut found: StatusFindings) {
+    let known_end = live.status_findings.as_ref().and_then(|known| known.certificate_end_unix);
     found.certificate_end_unix = found.certificate_end_unix.or(known_end);
-    cx.status_findings = Some(found);
-    cx.applications.has_connected = false;
+    live.status_findings = Some(found);
+    live.applications.has_connected = false;
 }
 
 /// The findings from before a change in the cluster's health are outdated.
-pub(crate) fn on_health_changed(cx: &mut Context) {
-    cx.applications.checked_at = None;
-    cx.status_findings = None;
+pub(crate) fn on_health_changed(live: &mut Live) {
+    live.applications.checked_at = None;
+    live.status_findings = None;
 }
 
 /// The last check is outdated for a client that has received new files since.
-pub(crate) fn on_connected(cx: &mut Context, client: &Client) {
-    if let Some(statuses) = &mut cx.applications.statuses {
+pub(crate) fn on_connected(live: &mut Live, client: &Client) {
+    if let Some(statuses) = &mut live.applications.statuses {
         statuses.retain(|status| status.client != *client);
     }
-    cx.applications.has_connected = true;
+    live.applications.has_connected = true;
 }
 
-pub(crate) fn has_connected(cx: &Context) -> bool {
-    cx.applications.has_connected
+pub(crate) fn has_connected(live: &Live) -> bool {
+    live.applications.has_connected
 }
 
-pub(crate) fn statuses(cx: &Context) -> &[ClientStatus] {
-    cx.applications.statuses.as_deref().unwrap_or_default()
+pub(crate) fn statuses(live: &Live) -> &[ClientStatus] {
+    live.applications.statuses.as_deref().unwrap_or_default()
 }
 
 /// Whether the members use the CAs that the cluster file names. A poll connects with those CAs, so
 /// an answer proves it, unless it took the node's own files. Before the first poll, a successful run does.
 pub(crate) fn has_file_cas(cx: &Context) -> bool {
     match &cx.run.status {
-        Some(_) if live::is_cut_off(cx) => cx.succeeded(),
+        Some(_) if polls::is_cut_off(cx) => cx.succeeded(),
         Some((_, status)) => {
             let answers = status.members.iter().filter(|member| member.response.is_ok());
             answers.count() > status.with_other_ca().len()
@@ -95,13 +96,13 @@ pub(crate) fn has_file_cas(cx: &Context) -> bool {
 }
 
 /// The current problem of each application.
-pub(crate) fn detect(cx: &Context) -> impl Iterator<Item = Diagnosis> {
-    statuses(cx).iter().filter_map(|status| status.finding(has_file_cas(cx)))
+pub(crate) fn detect(cx: &Context, live: &Live) -> impl Iterator<Item = Diagnosis> {
+    statuses(live).iter().filter_map(|status| status.finding(has_file_cas(cx)))
 }
 
 /// Whether [`detect`] is newer than the run's findings about applications.
-pub(crate) fn are_checked(cx: &Context) -> bool {
-    cx.applications.statuses.is_some()
+pub(crate) fn are_checked(live: &Live) -> bool {
+    live.applications.statuses.is_some()
 }
 
 /// The dialog that comes before any of the client's files is written.

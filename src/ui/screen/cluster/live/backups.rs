@@ -9,9 +9,10 @@ use crate::{
         status::{BackupEntry, BackupStatus},
     },
     ui::screen::{
-        cluster::live,
+        cluster::Live,
         frame::{Context, Effect, JobError, PageId},
         model::job::Job,
+        run::polls,
     },
 };
 
@@ -55,37 +56,37 @@ struct Listing {
 
 /// Starts a poll if the Cluster page is open and one is due. A replay never polls, because it must
 /// not show the current backups.
-pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
+pub(crate) fn tick(cx: &Context, live: &mut Live) -> Option<Effect> {
     // The way back from the plan of a restore leads to a new screen, which has no listing yet.
-    let lacks_listing = cx.page == PageId::Backups && cx.backups.polled_at.is_none();
-    let has_cluster = cx.succeeded() || folder::is_older(cx);
+    let lacks_listing = cx.page == PageId::Backups && live.backups.polled_at.is_none();
+    let has_cluster = cx.succeeded() || folder::is_older(cx, live);
     let is_visible =
         cx.capabilities.backups && (lacks_listing || cx.page == PageId::Cluster && has_cluster);
-    let is_due = cx.backups.polled_at.is_none_or(|last| cx.now >= last + POLL_INTERVAL);
-    if !is_visible || !is_due || cx.replay.is_some() || keeps_listing(cx) {
+    let is_due = live.backups.polled_at.is_none_or(|last| cx.now >= last + POLL_INTERVAL);
+    if !is_visible || !is_due || cx.is_replay() || keeps_listing(cx) {
         return None;
     }
 
-    cx.backups.polled_at = Some(cx.now);
+    live.backups.polled_at = Some(cx.now);
     Some(Effect::Job(Job::Backup(if lacks_listing { BackupJob::List } else { BackupJob::Poll })))
 }
 
 /// While no node can be asked, the last listing is the best one.
 fn keeps_listing(cx: &Context) -> bool {
-    cx.page == PageId::Cluster && live::is_cut_off(cx)
+    cx.page == PageId::Cluster && polls::is_cut_off(cx)
 }
 
-pub(crate) fn on_listed(cx: &mut Context, status: BackupStatus, now_unix: i64) {
+pub(crate) fn on_listed(cx: &mut Context, live: &mut Live, status: BackupStatus, now_unix: i64) {
     if keeps_listing(cx) {
         return;
     }
     let epoch_unix = now_unix - cx.now.as_secs().cast_signed();
-    cx.backups = State { listing: Some(Listing { status, epoch_unix }), polled_at: Some(cx.now) };
+    live.backups = State { listing: Some(Listing { status, epoch_unix }), polled_at: Some(cx.now) };
 }
 
 /// The latest listing, and the current Unix time. `None` until the first one arrives.
-pub fn listing(cx: &Context) -> Option<(&BackupStatus, i64)> {
-    let Listing { status, epoch_unix } = cx.backups.listing.as_ref()?;
+pub fn listing<'a>(cx: &Context, live: &'a Live) -> Option<(&'a BackupStatus, i64)> {
+    let Listing { status, epoch_unix } = live.backups.listing.as_ref()?;
     Some((status, epoch_unix + cx.now.as_secs().cast_signed()))
 }
 

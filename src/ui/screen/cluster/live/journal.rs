@@ -7,8 +7,10 @@ use crate::{
     cluster::MemberName,
     logic::survey::journal::JournalTail,
     ui::screen::{
+        cluster::Live,
         frame::{Context, Effect, JobError, Overlay, PageId},
         model::job::Job,
+        run::polls,
     },
 };
 
@@ -35,25 +37,25 @@ pub struct State {
 }
 
 /// Whether `l` shows etcd's journal on this page. Elsewhere, it shows quorate's output.
-pub fn is_available(cx: &Context) -> bool {
+pub fn is_available(cx: &Context, live: &Live) -> bool {
     let is_about_etcd =
-        cx.page == PageId::Drill || (cx.page == PageId::Cluster && !shows_failure(cx));
-    is_about_etcd && cx.capabilities.refresh && cx.replay.is_none()
+        cx.page == PageId::Drill || (cx.page == PageId::Cluster && !shows_failure(cx, live));
+    is_about_etcd && cx.capabilities.refresh && !cx.is_replay()
 }
 
 /// Whether a large window shows the journal in a panel. It does not while the user is searching for
 /// the cause of a fault, which the journal would reveal.
-pub fn has_panel(cx: &Context) -> bool {
-    cx.page == PageId::Drill && is_available(cx) && !cx.live.hides_cause()
+pub fn has_panel(cx: &Context, live: &Live) -> bool {
+    cx.page == PageId::Drill && is_available(cx, live) && !cx.hides_cause()
 }
 
 /// The time until the next read, if one is scheduled.
-pub(super) fn time_until_read(cx: &Context) -> Option<Duration> {
-    let state = &cx.live.journal;
+pub(super) fn time_until_read(cx: &Context, live: &Live) -> Option<Duration> {
+    let state = &live.journal;
     let node = &cx.selected()?.plan.name;
     let interval = match cx.overlay {
-        Some(Overlay::Log) if is_available(cx) => OVERLAY_INTERVAL,
-        None if has_panel(cx) && cx.window.1 >= MIN_ROWS_FOR_PANEL => PANEL_INTERVAL,
+        Some(Overlay::Log) if is_available(cx, live) => OVERLAY_INTERVAL,
+        None if has_panel(cx, live) && cx.window.1 >= MIN_ROWS_FOR_PANEL => PANEL_INTERVAL,
         _ => return None,
     };
     if state.node.as_ref() != Some(node) {
@@ -62,7 +64,7 @@ pub(super) fn time_until_read(cx: &Context) -> Option<Duration> {
 
     // New entries would move the lines that the user has scrolled to.
     let is_scrolled = cx.overlay.is_some() && cx.scroll.is_scrolled() && state.tail.is_some();
-    let is_up = super::member(cx, node.as_str()).is_some_and(|member| member.response.is_ok());
+    let is_up = polls::member(cx, node.as_str()).is_some_and(|member| member.response.is_ok());
     let allowed = if is_up { QUICK_RETRIES } else { 0 };
     let has_failed = matches!(state.tail, Some(Err(_))) || state.failures > allowed;
     let interval = if has_failed { RETRY_INTERVAL } else { interval };
@@ -70,13 +72,13 @@ pub(super) fn time_until_read(cx: &Context) -> Option<Duration> {
 }
 
 /// Starts a read if one is due.
-pub(super) fn tick(cx: &mut Context) -> Option<Effect> {
-    if !time_until_read(cx)?.is_zero() {
+pub(super) fn tick(cx: &Context, live: &mut Live) -> Option<Effect> {
+    if !time_until_read(cx, live)?.is_zero() {
         return None;
     }
 
     let node = cx.selected()?.plan.name.clone();
-    let state = &mut cx.live.journal;
+    let state = &mut live.journal;
     if state.node.replace(node.clone()).as_ref() != Some(&node) {
         state.tail = None;
     }
@@ -87,10 +89,11 @@ pub(super) fn tick(cx: &mut Context) -> Option<Effect> {
 
 pub(crate) fn on_read(
     cx: &mut Context,
+    live: &mut Live,
     node: &MemberName,
     tail: Result<Option<JournalTail>, JobError>,
 ) {
-    let state = &mut cx.live.journal;
+    let state = &mut live.journal;
     if state.node.as_ref() == Some(node) {
         if tail.is_err() && matches!(state.tail, Some(Ok(_))) {
             state.failures += 1;
@@ -103,13 +106,17 @@ pub(crate) fn on_read(
     }
 }
 
-pub fn is_stale(cx: &Context) -> bool {
-    cx.live.journal.failures > 0
+pub fn is_stale(live: &Live) -> bool {
+    live.journal.failures > 0
 }
 
 /// The selected node's journal; `None` until it has been read.
-pub fn tail(cx: &Context) -> Option<&Result<JournalTail, JobError>> {
-    let state = &cx.live.journal;
+pub fn tail<'a>(cx: &Context, live: &'a Live) -> Option<&'a Result<JournalTail, JobError>> {
+    let state = &live.journal;
     let node = &cx.selected()?.plan.name;
     if state.node.as_ref() == Some(node) { state.tail.as_ref() } else { None }
+}
+
+pub(crate) fn hint(cx: &Context, live: &Live) -> Option<&'static str> {
+    is_available(cx, live).then_some("l shows etcd's own log")
 }

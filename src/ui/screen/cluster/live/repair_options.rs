@@ -13,9 +13,13 @@ use crate::{
         training::exercise,
     },
     ui::screen::{
+        cluster::Live,
         frame::{Context, Effect, JobError},
         model::job::Job,
-        run::findings::{DiagnosedFinding, of_run},
+        run::{
+            findings::{DiagnosedFinding, of_run},
+            polls,
+        },
     },
 };
 
@@ -66,7 +70,7 @@ fn up_helps(run: &RunView) -> bool {
 pub(crate) fn has_fault(cx: &Context) -> bool {
     let is_out_of_reach =
         cx.run.status.as_ref().is_some_and(|(_, status)| status.health() == Health::Unknown);
-    super::if_unhealthy(cx).is_some() || (is_out_of_reach && super::is_visible(cx))
+    polls::if_unhealthy(cx).is_some() || (is_out_of_reach && polls::is_visible(cx))
 }
 
 fn member_states(cx: &Context) -> Vec<MemberState> {
@@ -80,35 +84,35 @@ fn needs_check(cx: &Context) -> bool {
     let has_failed = matches!(cx.run.ended, Some(Ended::Refused | Ended::Incomplete));
     cx.capabilities.rerun
         && has_fault(cx)
-        && !super::is_cut_off(cx)
-        && cx.live.fault().is_none()
+        && !polls::is_cut_off(cx)
+        && cx.planned_fault().is_none()
         && !(has_failed && cx.run.has_intent(Intent::Up))
 }
 
 /// Starts a check if a poll shows a fault that has not been checked lately.
-pub(super) fn on_poll(cx: &mut Context, is_first_poll: bool) -> Option<Effect> {
-    if cx.live.repair_options.is_pending {
+pub(super) fn on_poll(cx: &Context, live: &mut Live, is_first_poll: bool) -> Option<Effect> {
+    if live.repair_options.is_pending {
         return None;
     }
     if !needs_check(cx) {
-        cx.live.repair_options = State::default();
+        live.repair_options = State::default();
         return None;
     }
 
     let fault = member_states(cx);
-    if cx.live.repair_options.fault != fault {
+    if live.repair_options.fault != fault {
         let mut state = State { fault, ..State::default() };
         // A `check` run that has just failed need not be repeated.
         if is_first_poll && cx.run.has_intent(Intent::Check) && !cx.succeeded() {
             state.repair_options = Some(RepairOptions::of(&cx.run));
             state.checked_at = Some(cx.now);
         }
-        cx.live.repair_options = state;
+        live.repair_options = state;
     }
 
     // The user may have followed the remedy in the shell that was just closed.
-    let state = &mut cx.live.repair_options;
-    let has_shell = cx.live.shell.is_some();
+    let state = &mut live.repair_options;
+    let has_shell = cx.additions.has_repair_shell;
     if state.had_shell && !has_shell {
         state.checked_at = None;
     }
@@ -118,48 +122,46 @@ pub(super) fn on_poll(cx: &mut Context, is_first_poll: bool) -> Option<Effect> {
     state.is_pending.then_some(Effect::Job(Job::CheckRepair))
 }
 
-pub(crate) fn on_checked(cx: &mut Context, repair_options: RepairOptions) {
-    let state = &mut cx.live.repair_options;
+pub(crate) fn on_checked(cx: &mut Context, live: &mut Live, repair_options: RepairOptions) {
+    let state = &mut live.repair_options;
     state.repair_options = Some(repair_options);
     state.checked_at = Some(cx.now);
     state.is_pending = false;
 }
 
 /// The repair options for the current fault; `None` if there is no fault, or while it is not known.
-pub fn current(cx: &Context) -> Option<RepairOptions> {
-    if !has_fault(cx) || super::is_cut_off(cx) {
+pub fn current(cx: &Context, live: &Live) -> Option<RepairOptions> {
+    if !has_fault(cx) || polls::is_cut_off(cx) {
         return None;
     }
-    if let Some(attempt) = cx.live.fault() {
-        super::if_unhealthy(cx)?;
-        // A repair would reveal the hidden cause of a surprise fault.
-        let is_secret = attempt.hides_cause() && attempt.record.id.is_surprise;
-        let can_repair = !is_secret && attempt.exercise.repair() == Some(exercise::Repair::Up);
+    if let Some(fault) = cx.planned_fault() {
+        polls::if_unhealthy(cx)?;
+        let can_repair = fault.repair == Some(exercise::Repair::Up);
         return Some(RepairOptions { can_repair, ..RepairOptions::default() });
     }
-    let state = &cx.live.repair_options;
+    let state = &live.repair_options;
     if state.fault == member_states(cx) { state.repair_options.clone() } else { None }
 }
 
 /// Whether `up` helps with what the page shows.
-pub(crate) fn can_repair(cx: &Context) -> bool {
-    if current(cx).is_some_and(|options| options.can_repair) {
+pub(crate) fn can_repair(cx: &Context, live: &Live) -> bool {
+    if current(cx, live).is_some_and(|options| options.can_repair) {
         return true;
     }
-    if shows_failure(cx) || (cx.succeeded() && !has_fault(cx)) {
+    if shows_failure(cx, live) || (cx.succeeded() && !has_fault(cx)) {
         return up_helps(&cx.run);
     }
     // In a replay of an older version, which offered a repair for any fault outside an exercise.
-    super::if_unhealthy(cx).is_some() && cx.run.has_legacy_polls() && cx.live.fault().is_none()
+    polls::if_unhealthy(cx).is_some() && cx.run.has_legacy_polls() && cx.planned_fault().is_none()
 }
 
 /// Whether only a backup repairs the exercise's fault. False while that would reveal its cause.
-pub(crate) fn exercise_needs_restore(cx: &Context) -> bool {
-    let repair = cx.live.fault().and_then(|attempt| attempt.exercise.repair());
-    repair == Some(exercise::Repair::Restore) && has_fault(cx) && !cx.live.hides_cause()
+pub(crate) fn planned_fault_needs_restore(cx: &Context) -> bool {
+    let repair = cx.planned_fault().and_then(|fault| fault.repair);
+    repair == Some(exercise::Repair::Restore) && has_fault(cx) && !cx.hides_cause()
 }
 
 /// Whether the repair options are still being worked out.
-pub fn is_pending(cx: &Context) -> bool {
-    cx.capabilities.refresh && needs_check(cx) && current(cx).is_none()
+pub fn is_pending(cx: &Context, live: &Live) -> bool {
+    cx.capabilities.refresh && needs_check(cx) && current(cx, live).is_none()
 }

@@ -1,8 +1,11 @@
 //! A few minutes of the cluster's vital signs, taken from the polls.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
-use crate::logic::status::{MemberStatus, Status};
+use crate::{
+    logic::status::{Health, MemberStatus, Status},
+    ui::screen::run::widgets::member_table::ResponseTimes,
+};
 
 /// Five minutes of history, at one poll every three seconds.
 pub const MAX_SAMPLES: usize = 100;
@@ -13,7 +16,7 @@ const MAX_RESPONSES: usize = 5;
 pub struct Vitals {
     /// Oldest first.
     samples: VecDeque<Sample>,
-    responses: BTreeMap<String, Vec<Option<u64>>>,
+    pub(crate) responses: ResponseTimes,
 }
 
 /// One poll. `None` is a value that could not be measured.
@@ -45,7 +48,7 @@ impl Sample {
             read_us: up().filter_map(|member| member.readings.read_us).max(),
             writes_per_minute: previous.and_then(|sample| sample.write_rate_until(ms, revision?)),
             members: (up_count, status.members.len()),
-            can_write: matches!(status.health(), super::Health::Healthy | super::Health::Degraded),
+            can_write: matches!(status.health(), Health::Healthy | Health::Degraded),
             revision,
         }
     }
@@ -73,11 +76,6 @@ impl Vitals {
             }
             responses.push(member.readings.read_us);
         }
-    }
-
-    /// How long the member's latest reads took, in microseconds, the oldest first.
-    pub fn responses(&self, name: &str) -> Option<&[Option<u64>]> {
-        self.responses.get(name).map(Vec::as_slice)
     }
 
     pub fn samples(&self) -> &VecDeque<Sample> {

@@ -13,6 +13,7 @@ use crate::{
     },
     ui::screen::{
         cluster::{
+            Live,
             edits::EditKind,
             fixes,
             live::backups::{self, BackupJob, BackupReport},
@@ -63,15 +64,15 @@ struct RunningJob {
     notice: Option<String>,
 }
 
-fn entries(cx: &Context) -> &[BackupEntry] {
-    backups::listing(cx).map_or(&[], |(status, _)| &status.backups)
+fn entries<'a>(cx: &Context, live: &'a Live) -> &'a [BackupEntry] {
+    backups::listing(cx, live).map_or(&[], |(status, _)| &status.backups)
 }
 
 /// Whether the cluster needs a restore: a check or the exercise advises one, or all members are
 /// down.
-fn needs_restore(cx: &Context) -> bool {
+fn needs_restore(cx: &Context, live: &Live) -> bool {
     let cluster = cx.cluster();
-    fixes::find(cx, FixKind::Restore).is_some_and(|offer| offer.is_advised())
+    fixes::find(cx, live, FixKind::Restore).is_some_and(|offer| offer.is_advised())
         || (cluster.health == ClusterHealth::NoQuorum && cluster.up() == 0)
 }
 
@@ -89,10 +90,15 @@ impl Backups {
         }
     }
 
-    pub(crate) fn on_report(&mut self, cx: &mut Context, report: BackupReport) -> Vec<Effect> {
+    pub(crate) fn on_report(
+        &mut self,
+        cx: &mut Context,
+        live: &mut Live,
+        report: BackupReport,
+    ) -> Vec<Effect> {
         match report {
             BackupReport::Listed { status, now_unix } => {
-                backups::on_listed(cx, status, now_unix);
+                backups::on_listed(cx, live, status, now_unix);
             }
             BackupReport::Finished(result) => {
                 self.job = None;
@@ -100,17 +106,17 @@ impl Backups {
                 return vec![Effect::Job(Job::Backup(BackupJob::List))];
             }
             BackupReport::Opened(snapshot) => {
-                return cx.start(Operation::Restore(snapshot));
+                return Effect::start(Operation::Restore(snapshot));
             }
         }
         Vec::new()
     }
 
-    fn selected_backup(&self, cx: &Context) -> Option<BackupEntry> {
-        match self.selected_entry(cx)? {
+    fn selected_backup(&self, cx: &Context, live: &Live) -> Option<BackupEntry> {
+        match self.selected_entry(cx, live)? {
             Control::Backup(entry) => Some(entry),
             Control::RestoreNewest => {
-                let (status, _) = backups::listing(cx)?;
+                let (status, _) = backups::listing(cx, live)?;
                 status.last_good().or(status.backups.first()).cloned()
             }
             _ => None,
@@ -124,10 +130,10 @@ impl Backups {
     }
 }
 
-impl Form for Backups {
+impl Form<Live> for Backups {
     type Id = Control;
 
-    fn controls(&self, cx: &Context) -> Controls<Control> {
+    fn controls(&self, cx: &Context, live: &Live) -> Controls<Control> {
         let mut controls = Controls::new();
         if self.suggests_restore {
             controls = controls.entry(Control::RestoreNewest, "Restore", "the newest good backup");
@@ -144,7 +150,7 @@ impl Form for Backups {
             };
             controls = controls.entry(Control::Schedule, "Schedule", schedule);
         }
-        for entry in entries(cx) {
+        for entry in entries(cx, live) {
             controls = controls.entry(Control::Backup(entry.clone()), entry.place(), "");
         }
         controls.button(Control::Continue, "Continue").back()
@@ -154,8 +160,8 @@ impl Form for Backups {
         &self.focus
     }
 
-    fn activate(&mut self, cx: &mut Context, _: &Control) -> Vec<Effect> {
-        match (self.selected_entry(cx), self.selected_backup(cx)) {
+    fn activate(&mut self, cx: &mut Context, live: &mut Live, _: &Control) -> Vec<Effect> {
+        match (self.selected_entry(cx, live), self.selected_backup(cx, live)) {
             _ if self.job.is_some() => {}
             (Some(Control::Take), _) => return self.start("Saving", BackupJob::Take),
             (Some(Control::Schedule), _) => {
@@ -175,20 +181,20 @@ impl Form for Backups {
     }
 }
 
-impl Page for Backups {
-    fn question(&self, cx: &Context) -> Option<Question> {
-        let headline = backups::listing(cx).map(|(status, now)| status.headline(now));
+impl Page<Live> for Backups {
+    fn question(&self, cx: &Context, live: &Live) -> Option<Question> {
+        let headline = backups::listing(cx, live).map(|(status, now)| status.headline(now));
         Some(Question::new(headline.as_deref().unwrap_or("Looking for backups.")))
     }
 
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+    fn key_hints(&self, cx: &Context, live: &Live) -> Vec<KeyHint> {
         let mut key_hints = Vec::new();
         if self.job.is_none() {
-            let label = match self.selected_entry(cx) {
+            let label = match self.selected_entry(cx, live) {
                 Some(Control::Take) => "back up",
                 Some(Control::Schedule) => "schedule",
                 Some(Control::Backup(_)) => "rehearse or restore",
-                _ if self.selected_backup(cx).is_some() => "see the plan",
+                _ if self.selected_backup(cx, live).is_some() => "see the plan",
                 _ => "",
             };
             key_hints.push(KeyHint::new(&[Command::Enter], label));
@@ -201,8 +207,8 @@ impl Page for Backups {
         key_hints
     }
 
-    fn status_line(&self, cx: &Context) -> String {
-        match self.selected_entry(cx) {
+    fn status_line(&self, cx: &Context, live: &Live) -> String {
+        match self.selected_entry(cx, live) {
             _ if self.job.is_some() => "This does not change the cluster.",
             Some(Control::Take) => "Clients can keep writing during a backup.",
             Some(Control::Schedule) => "Each node saves its own backups. No member restarts.",
@@ -212,7 +218,7 @@ impl Page for Backups {
         .to_owned()
     }
 
-    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(&mut self, _: &mut Context, _: &mut Live, command: Command) -> Vec<Effect> {
         match command {
             Command::Back => vec![Effect::Open(Destination::Page(PageId::Cluster))],
             Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
@@ -220,7 +226,13 @@ impl Page for Backups {
         }
     }
 
-    fn on_answer(&mut self, _: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+    fn on_answer(
+        &mut self,
+        _: &mut Context,
+        _: &mut Live,
+        kind: DialogKind,
+        choice: Choice,
+    ) -> Vec<Effect> {
         match (kind, choice) {
             (DialogKind::Backup(entry), Choice::Rehearse) => {
                 self.start("Rehearsing", BackupJob::Rehearse(entry))
@@ -232,18 +244,18 @@ impl Page for Backups {
         }
     }
 
-    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+    fn on_open(&mut self, cx: &mut Context, live: &mut Live) -> Vec<Effect> {
         if !std::mem::take(&mut self.is_scheduling) {
-            *self = Self { suggests_restore: needs_restore(cx), ..Self::default() };
+            *self = Self { suggests_restore: needs_restore(cx, live), ..Self::default() };
         }
         vec![Effect::Job(Job::Backup(BackupJob::List))]
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    fn draw(&self, cx: &Context, live: &Live, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, live, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    fn draw_sidebar(&self, cx: &Context, _: &Live, theme: &Theme, writer: &mut RowWriter<'_>) {
         let lesson = lesson_view::adapt_to_user(cx, lesson::backups());
         if cx.overlay == Some(Overlay::Why) {
             return lesson_view::sections(cx, &lesson, theme, writer, true);

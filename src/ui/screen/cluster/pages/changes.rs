@@ -5,7 +5,7 @@ use ratatui::buffer::Buffer;
 use crate::{
     logic::steps::Operation,
     ui::screen::{
-        cluster::{edits::EditKind, fixes::is_unmanaged, operations},
+        cluster::{Live, edits::EditKind, fixes::is_unmanaged, operations},
         frame::{
             Context, Destination, Effect, Exit, Form, Page, PageId, Question,
             form::{controls::Controls, focus::Focus, view::FormView},
@@ -32,16 +32,16 @@ pub(crate) enum Control {
 }
 
 impl Changes {
-    fn selected_operation(&self, cx: &Context) -> Option<Operation> {
-        let Control::Operation(index) = self.selected_entry(cx)? else { return None };
+    fn selected_operation(&self, cx: &Context, live: &Live) -> Option<Operation> {
+        let Control::Operation(index) = self.selected_entry(cx, live)? else { return None };
         operations::menu(cx).into_iter().nth(index)
     }
 }
 
-impl Form for Changes {
+impl Form<Live> for Changes {
     type Id = Control;
 
-    fn controls(&self, cx: &Context) -> Controls<Control> {
+    fn controls(&self, cx: &Context, _: &Live) -> Controls<Control> {
         let mut controls = Controls::new();
         if cx.capabilities.edit && !is_unmanaged(cx) {
             for kind in EditKind::ALL {
@@ -67,19 +67,19 @@ impl Form for Changes {
         &self.focus
     }
 
-    fn activate(&mut self, cx: &mut Context, _: &Control) -> Vec<Effect> {
-        match self.selected_entry(cx) {
+    fn activate(&mut self, cx: &mut Context, live: &mut Live, _: &Control) -> Vec<Effect> {
+        match self.selected_entry(cx, live) {
             Some(Control::Edit(kind)) => vec![Effect::Open(Destination::Edit(kind))],
             Some(Control::Backups) => vec![Effect::Open(Destination::Page(PageId::Backups))],
             _ => self
-                .selected_operation(cx)
+                .selected_operation(cx, live)
                 .map_or_else(Vec::new, |operation| operations::start(cx, operation)),
         }
     }
 }
 
-impl Page for Changes {
-    fn question(&self, cx: &Context) -> Option<Question> {
+impl Page<Live> for Changes {
+    fn question(&self, cx: &Context, _: &Live) -> Option<Question> {
         let question = Question::new("What do you want to change?");
         if is_unmanaged(cx) {
             return Some(question.detail("All other changes need a cluster that quorate manages."));
@@ -87,8 +87,8 @@ impl Page for Changes {
         Some(question)
     }
 
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let (enter, arrows) = match self.selected_operation(cx) {
+    fn key_hints(&self, cx: &Context, live: &Live) -> Vec<KeyHint> {
+        let (enter, arrows) = match self.selected_operation(cx, live) {
             Some(Operation::Replace(_)) => ("see the plan", "node"),
             Some(_) => ("see the plan", ""),
             None => ("continue", ""),
@@ -103,11 +103,11 @@ impl Page for Changes {
         ]
     }
 
-    fn status_line(&self, _: &Context) -> String {
+    fn status_line(&self, _: &Context, _: &Live) -> String {
         "Each change shows its plan first. Nothing changes until you confirm it.".to_owned()
     }
 
-    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(&mut self, _: &mut Context, _: &mut Live, command: Command) -> Vec<Effect> {
         match command {
             Command::Back => vec![Effect::Open(Destination::Page(PageId::Cluster))],
             Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
@@ -115,22 +115,23 @@ impl Page for Changes {
         }
     }
 
-    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
-        if let Some(entry) = self.selected_entry(cx) {
+    fn on_open(&mut self, cx: &mut Context, live: &mut Live) -> Vec<Effect> {
+        if let Some(entry) = self.selected_entry(cx, live) {
             self.focus.set(entry);
         }
         Vec::new()
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        FormView::new(self, cx, theme).list_panel(&mut RowWriter::new(parts.body, buf), "Changes");
+    fn draw(&self, cx: &Context, live: &Live, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        FormView::new(self, cx, live, theme)
+            .list_panel(&mut RowWriter::new(parts.body, buf), "Changes");
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        if let Some(Control::Edit(kind)) = self.selected_entry(cx) {
+    fn draw_sidebar(&self, cx: &Context, live: &Live, _: &Theme, writer: &mut RowWriter<'_>) {
+        if let Some(Control::Edit(kind)) = self.selected_entry(cx, live) {
             return sidebar::paragraphs(writer, &kind.why(cx));
         }
-        writer.paragraph(match self.selected_operation(cx) {
+        writer.paragraph(match self.selected_operation(cx, live) {
             None => "Replication does not undo a wrong write or a deletion. A backup does.",
             Some(Operation::Apply) => {
                 "The file says what the cluster should be: its members, their addresses, etcd's \

@@ -11,7 +11,7 @@ use ratatui::{
 use crate::{
     logic::findings::{Diagnosis, ManualStep},
     ui::screen::{
-        cluster::live::findings,
+        cluster::Live,
         frame::{
             Context, Destination, Effect, Exit, Form, Page, PageId, StepStatus,
             form::{controls::Controls, focus::Focus},
@@ -21,18 +21,17 @@ use crate::{
             key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter,
             text, theme::Theme,
         },
-        model::Model,
     },
 };
 
 #[derive(Debug, Default)]
 pub struct Commands {
     fault: Option<Diagnosis>,
-    steps: Vec<ManualStep>,
+    pub(crate) steps: Vec<ManualStep>,
     selected: usize,
     /// Set until a frame has scrolled to the selected step.
     has_moved: Cell<bool>,
-    origin: PageId,
+    pub(crate) origin: PageId,
     focus: Focus<()>,
 }
 
@@ -45,23 +44,6 @@ impl Commands {
     fn go_back(&self) -> Effect {
         Effect::Open(Destination::BackTo { page: self.origin, step: None })
     }
-}
-
-/// The commands that stay in the terminal after the screen has closed.
-pub fn rows_on_exit(model: &Model) -> Vec<String> {
-    let page = &model.pages.commands;
-    let of_import =
-        page.origin == PageId::Import && matches!(model.page, PageId::Commands | PageId::Import);
-    let steps = match findings::manual_repair(model) {
-        Some(fault) => fault.manual_steps(),
-        None if of_import => page.steps.clone(),
-        None => Vec::new(),
-    };
-
-    let width = model.columns().into();
-    let parts = [ManualStep::plain_rows(&steps, width), model.pages.connect.rows_on_exit(width)];
-    let parts = parts.into_iter().filter(|rows| !rows.is_empty());
-    parts.flat_map(|rows| std::iter::once(String::new()).chain(rows)).collect()
 }
 
 fn step_lines(
@@ -89,14 +71,14 @@ fn step_lines(
         .collect()
 }
 
-impl Form for Commands {
+impl Form<Live> for Commands {
     type Id = ();
 
-    fn controls(&self, _: &Context) -> Controls<()> {
+    fn controls(&self, _: &Context, _: &Live) -> Controls<()> {
         Controls::new().button((), "Check again").back().picker(self.steps.len(), self.selected)
     }
 
-    fn activate(&mut self, cx: &mut Context, (): &()) -> Vec<Effect> {
+    fn activate(&mut self, cx: &mut Context, _: &mut Live, (): &()) -> Vec<Effect> {
         match self.origin {
             PageId::Import => vec![Effect::Open(Destination::ImportAgain)],
             _ if cx.succeeded() => vec![Effect::Exit(Exit::Check)],
@@ -104,7 +86,7 @@ impl Form for Commands {
         }
     }
 
-    fn on_pick(&mut self, cx: &mut Context, index: usize) {
+    fn on_pick(&mut self, cx: &mut Context, _: &mut Live, index: usize) {
         if index == self.selected && index > 0 {
             // The last step can be taller than the window.
             cx.scroll.scroll_away(1);
@@ -119,8 +101,8 @@ impl Form for Commands {
     }
 }
 
-impl Page for Commands {
-    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+impl Page<Live> for Commands {
+    fn key_hints(&self, _: &Context, _: &Live) -> Vec<KeyHint> {
         vec![
             KeyHint::new(&[Command::Enter], "check"),
             KeyHint::arrows_up_down("step"),
@@ -131,11 +113,11 @@ impl Page for Commands {
         ]
     }
 
-    fn status_line(&self, _: &Context) -> String {
+    fn status_line(&self, _: &Context, _: &Live) -> String {
         "Select text with the mouse. The commands also stay here after you quit.".to_owned()
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(&mut self, cx: &mut Context, _: &mut Live, command: Command) -> Vec<Effect> {
         match (command, self.steps.get(self.selected)) {
             (Command::TypeCommand, Some(step)) => return cx.copy(&step.commands),
             (Command::PageUp, _) => cx.scroll.scroll_back(cx.scroll.page_rows()),
@@ -147,7 +129,7 @@ impl Page for Commands {
         Vec::new()
     }
 
-    fn headline(&self, _: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    fn headline(&self, _: &Context, _: &Live, theme: &Theme, width: usize) -> Vec<Line<'static>> {
         const MEANING: &str = " These commands repair that.";
         let Some(fault) = &self.fault else { return Vec::new() };
         let leads = std::iter::once(theme.error()).chain(std::iter::repeat(" ".into()));
@@ -162,7 +144,7 @@ impl Page for Commands {
         lines
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+    fn draw(&self, cx: &Context, _: &Live, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         let area = Panel::default().draw_open(theme, parts.body, buf);
         let mut writer = RowWriter::new(Rect { width: area.width.saturating_sub(1), ..area }, buf);
 
@@ -178,18 +160,18 @@ impl Page for Commands {
         writer.overflow_hint(theme.more("PgDn"));
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+    fn draw_sidebar(&self, _: &Context, _: &Live, _: &Theme, writer: &mut RowWriter<'_>) {
         sidebar::paragraphs(
             writer,
             self.fault.as_ref().map(|fault| fault.finding().cause).as_slice(),
         );
     }
 
-    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+    fn breadcrumbs(&self, _: &Context, _: &Live) -> Vec<(StepStatus, &'static str)> {
         Vec::new()
     }
 
-    fn fills_window(&self, _: &Context) -> bool {
+    fn fills_window(&self, _: &Context, _: &Live) -> bool {
         true
     }
 }

@@ -15,7 +15,7 @@ use crate::{
         spec::Application,
     },
     ui::screen::{
-        cluster::{fixes, live::applications},
+        cluster::{Live, fixes, live::applications},
         frame::{
             Context, Destination, Dialog, DialogKind, Effect, Exit, Form, JobError, Overlay, Page,
             PageId, Question,
@@ -57,8 +57,8 @@ pub(crate) enum Control {
 }
 
 /// The client whose files are wrong, or else expire first.
-fn most_urgent(cx: &Context) -> Option<Client> {
-    let statuses = applications::statuses(cx);
+fn most_urgent(live: &Live) -> Option<Client> {
+    let statuses = applications::statuses(live);
     let wrong = statuses.iter().find(|status| status.problem.is_some());
     let expiring = statuses.iter().filter(|status| status.expires_unix.is_some());
     Some(wrong.or_else(|| expiring.min_by_key(|status| status.expires_unix))?.client.clone())
@@ -70,9 +70,9 @@ fn needs_key(cx: &Context, client: &Client) -> bool {
 
 impl Connect {
     /// The rows of the list: each kind of application, followed by its named instances.
-    fn clients(&self, cx: &Context) -> Vec<Client> {
+    fn clients(&self, live: &Live) -> Vec<Client> {
         let connected = self.connections.iter().map(|connection| &connection.client);
-        let checked = applications::statuses(cx).iter().map(|status| &status.client);
+        let checked = applications::statuses(live).iter().map(|status| &status.client);
         let tried = self.busy_with.iter().chain(self.result.iter().map(|(client, _)| client));
         let named = connected.chain(checked).chain(tried).cloned();
 
@@ -83,39 +83,39 @@ impl Connect {
     }
 
     /// The selected client, or the kind that is being named.
-    fn selected(&self, cx: &Context) -> Option<Client> {
-        match self.selected_entry(cx) {
+    fn selected(&self, cx: &Context, live: &Live) -> Option<Client> {
+        match self.selected_entry(cx, live) {
             Some(Control::Client(client)) => Some(client),
             _ => self.naming.map(Client::from),
         }
     }
 
     /// The change that the selected application may need first.
-    fn offer(&self, cx: &Context) -> Option<Offer> {
+    fn offer(&self, cx: &Context, live: &Live) -> Option<Offer> {
         let application = match &self.result {
             Some((client, _)) if cx.overlay == Some(Overlay::Connection) => client.kind,
-            _ => self.selected(cx)?.kind,
+            _ => self.selected(cx, live)?.kind,
         };
-        Offer::find(cx, application)
+        Offer::find(cx, live, application)
     }
 
     fn connection(&self, client: &Client) -> Option<&Connection> {
         self.connections.iter().find(|connection| connection.client == *client)
     }
 
-    fn list(&self, cx: &Context) -> Controls<Control> {
+    fn list(&self, cx: &Context, live: &Live) -> Controls<Control> {
         let mut controls = Controls::new();
-        for client in self.clients(cx) {
+        for client in self.clients(live) {
             let title = client.to_string();
             controls = controls.entry(Control::Client(client), title, "");
         }
 
         // A repair can open the page before the check has named its application.
-        if self.is_repair && !applications::are_checked(cx) && self.focus.get().is_none() {
+        if self.is_repair && !applications::are_checked(live) && self.focus.get().is_none() {
             controls = controls.stepwise();
         }
-        let urgent = if self.is_repair { most_urgent(cx) } else { None };
-        match urgent.or(cx.used_for.map(Client::from)) {
+        let urgent = if self.is_repair { most_urgent(live) } else { None };
+        match urgent.or(cx.inputs.used_for.map(Client::from)) {
             Some(client) => controls.initial(Control::Client(client)),
             None => controls,
         }
@@ -166,10 +166,10 @@ impl Connect {
     }
 }
 
-impl Form for Connect {
+impl Form<Live> for Connect {
     type Id = Control;
 
-    fn controls(&self, cx: &Context) -> Controls<Control> {
+    fn controls(&self, cx: &Context, live: &Live) -> Controls<Control> {
         if self.naming.is_some() {
             return Controls::new()
                 .field(Control::Name)
@@ -178,7 +178,7 @@ impl Form for Connect {
                 .back();
         }
 
-        self.list(cx)
+        self.list(cx, live)
             .button(Control::Connect, "Connect")
             .button(Control::AddAnother, "Add another")
             .back()
@@ -188,12 +188,17 @@ impl Form for Connect {
         &self.focus
     }
 
-    fn field<'a>(&'a mut self, _: &'a mut Context, _: &Control) -> Option<&'a mut Field> {
+    fn field<'a>(
+        &'a mut self,
+        _: &'a mut Context,
+        _: &'a mut Live,
+        _: &Control,
+    ) -> Option<&'a mut Field> {
         Some(&mut self.name)
     }
 
-    fn activate(&mut self, cx: &mut Context, id: &Control) -> Vec<Effect> {
-        let Some(mut client) = self.selected(cx).filter(|_| self.busy_with.is_none()) else {
+    fn activate(&mut self, cx: &mut Context, live: &mut Live, id: &Control) -> Vec<Effect> {
+        let Some(mut client) = self.selected(cx, live).filter(|_| self.busy_with.is_none()) else {
             return Vec::new();
         };
         if *id == Control::AddAnother {
@@ -218,29 +223,33 @@ impl Form for Connect {
     }
 }
 
-impl Page for Connect {
-    fn question(&self, _: &Context) -> Option<Question> {
+impl Page<Live> for Connect {
+    fn question(&self, _: &Context, _: &Live) -> Option<Question> {
         Some(match self.naming {
             Some(kind) => Question::new(format!("What do you call the other {kind}?")),
             None => Question::new("Which application do you want to connect?"),
         })
     }
 
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+    fn key_hints(&self, cx: &Context, live: &Live) -> Vec<KeyHint> {
         let quit = KeyHint::new(&[Command::Quit], "quit");
         if self.busy_with.is_some() {
             return vec![quit];
         }
 
-        let enter =
-            if self.focused(cx) == Some(Control::AddAnother) { "add another" } else { "connect" };
+        let enter = if self.focused(cx, live) == Some(Control::AddAnother) {
+            "add another"
+        } else {
+            "connect"
+        };
         let mut key_hints = vec![KeyHint::new(&[Command::Enter], enter)];
         if cx.overlay == Some(Overlay::Connection) && self.commands().is_some() {
             key_hints.push(KeyHint::copy());
         }
         if self.naming.is_none() {
-            key_hints
-                .extend(self.offer(cx).map(|offer| KeyHint::new(&[Command::Add], offer.label)));
+            key_hints.extend(
+                self.offer(cx, live).map(|offer| KeyHint::new(&[Command::Add], offer.label)),
+            );
             key_hints.push(KeyHint::arrows_up_down("choose"));
             key_hints.push(KeyHint::new(&[Command::Next], "buttons"));
         }
@@ -252,13 +261,13 @@ impl Page for Connect {
         key_hints
     }
 
-    fn status_line(&self, cx: &Context) -> String {
+    fn status_line(&self, cx: &Context, live: &Live) -> String {
         if let Some(client) = &self.busy_with {
             return format!("Testing the connection of {client} to every member.");
         }
-        let Some(client) = self.selected(cx) else { return String::new() };
+        let Some(client) = self.selected(cx, live) else { return String::new() };
 
-        if self.naming.is_some() || self.focused(cx) == Some(Control::AddAnother) {
+        if self.naming.is_some() || self.focused(cx, live) == Some(Control::AddAnother) {
             format!("A name, such as billing, gives another {} its own certificate.", client.kind)
         } else if client.kind.uses_kubeadm()
             && let Some(version) = kubernetes::refused(cx)
@@ -273,7 +282,12 @@ impl Page for Connect {
         }
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        cx: &mut Context,
+        live: &mut Live,
+        command: Command,
+    ) -> Vec<Effect> {
         match (command, self.naming) {
             (Command::Quit | Command::Interrupt, _) => vec![Effect::Exit(Exit::Quit)],
             (Command::Back, Some(kind)) => {
@@ -290,14 +304,20 @@ impl Page for Connect {
                 self.commands().map_or_else(Vec::new, |(_, line)| cx.copy(&line))
             }
             (Command::Add, None) => {
-                let edit = self.offer(cx).map(|offer| Destination::Edit(offer.edit));
+                let edit = self.offer(cx, live).map(|offer| Destination::Edit(offer.edit));
                 edit.map(Effect::Open).into_iter().collect()
             }
             _ => Vec::new(),
         }
     }
 
-    fn on_answer(&mut self, _: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+    fn on_answer(
+        &mut self,
+        _: &mut Context,
+        _: &mut Live,
+        kind: DialogKind,
+        choice: Choice,
+    ) -> Vec<Effect> {
         let (DialogKind::Connect { client, .. }, Choice::Connect) = (kind, choice) else {
             return Vec::new();
         };
@@ -309,11 +329,11 @@ impl Page for Connect {
         vec![Effect::Job(Job::Connect(client))]
     }
 
-    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
-        self.is_repair = fixes::find(cx, FixKind::Connect).is_some();
+    fn on_open(&mut self, cx: &mut Context, live: &mut Live) -> Vec<Effect> {
+        self.is_repair = fixes::find(cx, live, FixKind::Connect).is_some();
         if self.is_repair {
             self.focus.reset();
-        } else if let Some(client) = self.selected(cx) {
+        } else if let Some(client) = self.selected(cx, live) {
             self.focus.set(Control::Client(client));
         }
 
@@ -324,12 +344,12 @@ impl Page for Connect {
         effects
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    fn draw(&self, cx: &Context, live: &Live, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, live, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        let Some(client) = self.selected(cx) else { return };
+    fn draw_sidebar(&self, cx: &Context, live: &Live, _: &Theme, writer: &mut RowWriter<'_>) {
+        let Some(client) = self.selected(cx, live) else { return };
         let mut lines =
             if client.kind.uses_kubeadm() { kubernetes::refusal(cx.version()) } else { Vec::new() };
         lines.extend([

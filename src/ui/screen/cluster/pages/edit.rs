@@ -19,7 +19,10 @@ use crate::{
     app::edits::{ClusterFile, EditJob, EditReport},
     logic::{findings::FindingId, machine_list::Machine, steps::Request},
     ui::screen::{
-        cluster::edits::{EditKind, NewMember, NewMemberError},
+        cluster::{
+            Live,
+            edits::{EditKind, NewMember, NewMemberError},
+        },
         frame::{
             Context, Destination, Effect, Exit, Form, JobError, Page, PageId, Question,
             form::{controls::Controls, focus::Focus},
@@ -88,12 +91,17 @@ impl Edit {
         *self = Self { fields, earlier, origin, ..Self::default() };
     }
 
-    pub(crate) fn on_report(&mut self, cx: &mut Context, report: EditReport) -> Vec<Effect> {
-        let EditReport::Read(file) = report else { return self.continue_writing(cx) };
+    pub(crate) fn on_report(
+        &mut self,
+        cx: &mut Context,
+        live: &mut Live,
+        report: EditReport,
+    ) -> Vec<Effect> {
+        let EditReport::Read(file) = report else { return self.continue_writing() };
         self.fields.suggest(cx, &file);
         self.file = Some(file);
-        self.take_selection(cx);
-        if matches!(self.work, Work::Reading) { self.propose(cx) } else { Vec::new() }
+        self.take_selection(cx, live);
+        if matches!(self.work, Work::Reading) { self.propose(cx, live) } else { Vec::new() }
     }
 
     pub(crate) fn on_error(&mut self, error: &JobError) -> Vec<Effect> {
@@ -112,6 +120,7 @@ impl Edit {
     pub(crate) fn on_found(
         &mut self,
         cx: &mut Context,
+        live: &mut Live,
         machines: Vec<Machine>,
         result: Result<Vec<NewMember>, NewMemberError>,
     ) -> Vec<Effect> {
@@ -123,7 +132,7 @@ impl Edit {
         match result {
             Ok(members) => {
                 self.found = Found { machines, members };
-                self.propose(cx)
+                self.propose(cx, live)
             }
             Err(error) => {
                 self.work = Work::None;
@@ -147,8 +156,8 @@ impl Edit {
         self.file.as_ref().map(|file| proposal::candidates(cx, file)).unwrap_or_default()
     }
 
-    fn take_selection(&mut self, cx: &Context) {
-        if let Some(Control::Candidate(index)) = self.selected_entry(cx)
+    fn take_selection(&mut self, cx: &Context, live: &Live) {
+        if let Some(Control::Candidate(index)) = self.selected_entry(cx, live)
             && let Some((name, _)) = self.candidates(cx).get(index)
             && let Some(field) = self.fields.get_mut(Control::Member)
             && field.text() != name
@@ -165,14 +174,14 @@ impl Edit {
     }
 
     /// Takes the next step from the answers to their plan.
-    fn propose(&mut self, cx: &mut Context) -> Vec<Effect> {
+    fn propose(&mut self, cx: &mut Context, live: &mut Live) -> Vec<Effect> {
         let is_late = !matches!(take(&mut self.work), Work::None);
         let Some(file) = &self.file else {
             self.work = Work::Reading;
             return start(EditJob::Read);
         };
 
-        match proposal::propose(&self.fields, &self.found, cx, file) {
+        match proposal::propose(&self.fields, &self.found, cx, live, file) {
             Ok(Proposal::LogIn(machines)) => {
                 self.work = Work::LoggingIn;
                 return vec![Effect::Job(Job::FindMembers(machines))];
@@ -180,7 +189,7 @@ impl Edit {
             Ok(Proposal::Edit { mut jobs, request, .. }) => {
                 jobs.reverse();
                 self.work = Work::Writing { request, queued: jobs, undo: None };
-                return self.continue_writing(cx);
+                return self.continue_writing();
             }
             Err(mistake) if is_late => self.fields.show(mistake),
             Err(mistake) => self.point_at(mistake),
@@ -188,7 +197,7 @@ impl Edit {
         Vec::new()
     }
 
-    fn continue_writing(&mut self, cx: &mut Context) -> Vec<Effect> {
+    fn continue_writing(&mut self) -> Vec<Effect> {
         let (request, mut queued) = match take(&mut self.work) {
             Work::Writing { request, queued, .. } => (request, queued),
             Work::Undoing => return start(EditJob::Read),
@@ -197,7 +206,7 @@ impl Edit {
         let Some(job) = queued.pop() else {
             // The file can change before the user returns from the plan.
             self.file = None;
-            return cx.start(*request);
+            return Effect::start(*request);
         };
 
         let undo = match (&job, &self.file) {
@@ -235,10 +244,10 @@ fn refusal(cx: &Context) -> Option<String> {
     Some(format!("{} {} {}", older.says, older.cause, older.remedy))
 }
 
-impl Form for Edit {
+impl Form<Live> for Edit {
     type Id = Control;
 
-    fn controls(&self, cx: &Context) -> Controls<Control> {
+    fn controls(&self, cx: &Context, _: &Live) -> Controls<Control> {
         if self.fields.kind == EditKind::RemoveMember {
             // The list appears only once the file has been read.
             let mut controls =
@@ -262,16 +271,21 @@ impl Form for Edit {
         &self.focus
     }
 
-    fn field<'a>(&'a mut self, _: &'a mut Context, id: &Control) -> Option<&'a mut Field> {
+    fn field<'a>(
+        &'a mut self,
+        _: &'a mut Context,
+        _: &'a mut Live,
+        id: &Control,
+    ) -> Option<&'a mut Field> {
         self.fields.get_mut(*id)
     }
 
-    fn on_select(&mut self, cx: &mut Context, _: &Control) -> Vec<Effect> {
-        self.take_selection(cx);
+    fn on_select(&mut self, cx: &mut Context, live: &mut Live, _: &Control) -> Vec<Effect> {
+        self.take_selection(cx, live);
         Vec::new()
     }
 
-    fn on_edit(&mut self, cx: &mut Context, _: &Control) -> Vec<Effect> {
+    fn on_edit(&mut self, cx: &mut Context, _: &mut Live, _: &Control) -> Vec<Effect> {
         if let Some(file) = &self.file {
             self.error = None;
             self.fields.suggest_source(cx, file);
@@ -279,14 +293,19 @@ impl Form for Edit {
         self.cancel()
     }
 
-    fn commit(&mut self, cx: &mut Context, id: &Control) -> Result<Vec<Effect>, String> {
+    fn commit(
+        &mut self,
+        cx: &mut Context,
+        live: &mut Live,
+        id: &Control,
+    ) -> Result<Vec<Effect>, String> {
         self.fields.split_setting();
         self.fields.complete_setting();
 
         // An empty field is a mistake only once the user asks for the plan.
         if !self.fields.text(*id).is_empty()
             && let Some(file) = &self.file
-            && let Err(mistake) = proposal::propose(&self.fields, &self.found, cx, file)
+            && let Err(mistake) = proposal::propose(&self.fields, &self.found, cx, live, file)
             && mistake.field == *id
         {
             return Err(mistake.message);
@@ -294,26 +313,26 @@ impl Form for Edit {
         Ok(Vec::new())
     }
 
-    fn activate(&mut self, cx: &mut Context, _: &Control) -> Vec<Effect> {
+    fn activate(&mut self, cx: &mut Context, live: &mut Live, _: &Control) -> Vec<Effect> {
         if refusal(cx).is_some() || !matches!(self.work, Work::None) {
             return Vec::new();
         }
         self.error = None;
-        self.propose(cx)
+        self.propose(cx, live)
     }
 }
 
-impl Page for Edit {
-    fn question(&self, cx: &Context) -> Option<Question> {
-        if matches!(self.fields.kind, EditKind::Clients(_)) && cx.firewalls.has_no_firewalls() {
+impl Page<Live> for Edit {
+    fn question(&self, _: &Context, live: &Live) -> Option<Question> {
+        if matches!(self.fields.kind, EditKind::Clients(_)) && live.firewalls.has_no_firewalls() {
             return Some(Question::new("quorate has found no firewall that it could open."));
         }
         Some(Question::new(fields::question(self.fields.kind)))
     }
 
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+    fn key_hints(&self, cx: &Context, live: &Live) -> Vec<KeyHint> {
         let is_row = self.fields.kind.asks_for_machine();
-        let focused = self.focused(cx);
+        let focused = self.focused(cx, live);
         let has_next = self.fields.iter().rev().skip(1).any(|(id, _)| Some(*id) == focused);
         let enter = match self.work {
             Work::None if has_next && !is_row => "next",
@@ -334,7 +353,7 @@ impl Page for Edit {
         ]
     }
 
-    fn status_line(&self, cx: &Context) -> String {
+    fn status_line(&self, cx: &Context, _: &Live) -> String {
         match (&self.work, &self.file) {
             _ if refusal(cx).is_some() => "This copy of the cluster file cannot be edited here.",
             (Work::LoggingIn, _) => "Logging in, to read the host name. Nothing changes.",
@@ -346,7 +365,7 @@ impl Page for Edit {
         .to_owned()
     }
 
-    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(&mut self, _: &mut Context, _: &mut Live, command: Command) -> Vec<Effect> {
         match command {
             Command::Back if !self.is_writing() => {
                 let mut effects = self.cancel();
@@ -359,7 +378,7 @@ impl Page for Edit {
         }
     }
 
-    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+    fn on_open(&mut self, cx: &mut Context, _: &mut Live) -> Vec<Effect> {
         if refusal(cx).is_some() || self.is_writing() {
             return Vec::new();
         }
@@ -370,11 +389,11 @@ impl Page for Edit {
         effects
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    fn draw(&self, cx: &Context, live: &Live, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, live, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+    fn draw_sidebar(&self, cx: &Context, _: &Live, _: &Theme, writer: &mut RowWriter<'_>) {
         sidebar::paragraphs(writer, &self.fields.kind.why(cx));
     }
 }

@@ -23,13 +23,17 @@ use crate::{
     },
     pki::inspect::SOON,
     ui::screen::{
-        cluster::live::{self, applications, backups},
+        cluster::{
+            Live,
+            live::{applications, backups, findings},
+        },
         frame::Context,
         kit::{
             panel::{FRAME_ROWS, Panel},
             text::{self, cells},
             theme::Theme,
         },
+        run::polls,
     },
 };
 
@@ -101,15 +105,15 @@ impl Fact {
 }
 
 /// In display order. `width` is that of the panel's content.
-fn all(cx: &Context, theme: &Theme, width: usize) -> Vec<Fact> {
+fn all(cx: &Context, live: &Live, theme: &Theme, width: usize) -> Vec<Fact> {
     let width = width.saturating_sub(LABEL_WIDTH);
     let facts = [
         version(cx),
         database(cx, theme, width),
         disk(cx, theme),
-        certificates(cx, theme),
-        last_backup(cx, theme),
-        connected(cx, theme, width),
+        certificates(cx, live, theme),
+        last_backup(cx, live, theme),
+        connected(cx, live, theme, width),
         tunneled(cx, width),
         comparison(cx, theme),
         broken_connections(cx, theme),
@@ -118,18 +122,19 @@ fn all(cx: &Context, theme: &Theme, width: usize) -> Vec<Fact> {
 }
 
 /// The height of a panel that leaves nothing out.
-pub(crate) fn panel_rows(cx: &Context, theme: &Theme) -> u16 {
-    let rows = all(cx, theme, 0).len() + 1 + proofs::lines(cx, theme, 0).len();
+pub(crate) fn panel_rows(cx: &Context, live: &Live, theme: &Theme) -> u16 {
+    let rows = all(cx, live, theme, 0).len() + 1 + proofs::lines(cx, theme, 0).len();
     cells(rows.max(USUAL_ROWS)) + FRAME_ROWS
 }
 
-pub(crate) fn need_attention(cx: &Context, theme: &Theme) -> bool {
-    all(cx, theme, 0).iter().any(|fact| fact.importance == Importance::NeedsAttention)
+pub(crate) fn need_attention(cx: &Context, live: &Live, theme: &Theme) -> bool {
+    all(cx, live, theme, 0).iter().any(|fact| fact.importance == Importance::NeedsAttention)
 }
 
 /// Draws as many facts as fit, and below them what was verified. `hint` goes into the lower edge.
 pub(crate) fn draw_panel(
     cx: &Context,
+    live: &Live,
     theme: &Theme,
     hint: Option<&str>,
     area: Rect,
@@ -140,7 +145,7 @@ pub(crate) fn draw_panel(
     let mut writer = panel.draw(theme, area, buf);
 
     let width = writer.width();
-    let mut facts = all(cx, theme, width);
+    let mut facts = all(cx, live, theme, width);
     let mut proofs = proofs::lines(cx, theme, width);
     shrink_to_fit(&mut facts, &mut proofs, writer.rows_left());
 
@@ -165,9 +170,14 @@ fn shrink_to_fit(facts: &mut Vec<Fact>, proofs: &mut Vec<Line<'static>>, rows: u
 }
 
 /// Every fact and proof, with what the panel leaves out.
-pub(crate) fn full_list(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+pub(crate) fn full_list(
+    cx: &Context,
+    live: &Live,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
-    for mut fact in all(cx, theme, width).into_iter().chain(cluster_id(cx, theme)) {
+    for mut fact in all(cx, live, theme, width).into_iter().chain(cluster_id(cx, theme)) {
         fact.note.push_str(&fact.aside);
         lines.push(fact.line(theme, width));
     }
@@ -176,9 +186,9 @@ pub(crate) fn full_list(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'
 }
 
 fn database(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
-    let reports = cx.run.nodes.iter().filter_map(|node| live::report(cx, node.plan.name.as_str()));
+    let reports = cx.run.nodes.iter().filter_map(|node| polls::report(cx, node.plan.name.as_str()));
     let largest = reports.map(|seen| seen.db_bytes).max()?;
-    let quota = live::quota(cx);
+    let quota = polls::quota(cx);
 
     let size = text::bytes_of(largest, quota);
     let is_tight = nearly_full(largest, quota).is_some();
@@ -207,8 +217,8 @@ fn database(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
 
 /// The connected applications, or those of them that have a problem. If the names do not fit, shows
 /// their number instead.
-fn connected(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
-    let all = applications::statuses(cx);
+fn connected(cx: &Context, live: &Live, theme: &Theme, width: usize) -> Option<Fact> {
+    let all = applications::statuses(live);
     if all.is_empty() {
         return None;
     }
@@ -263,13 +273,13 @@ fn comparison(cx: &Context, theme: &Theme) -> Option<Fact> {
 }
 
 fn version(cx: &Context) -> Option<Fact> {
-    let reports = cx.run.nodes.iter().filter_map(|node| live::report(cx, node.plan.name.as_str()));
+    let reports = cx.run.nodes.iter().filter_map(|node| polls::report(cx, node.plan.name.as_str()));
     let versions: BTreeSet<_> = reports.map(|seen| seen.version).collect();
     (!versions.is_empty()).then(|| Fact::new("etcd", versions.iter().join(" and ")))
 }
 
-fn certificates(cx: &Context, theme: &Theme) -> Option<Fact> {
-    let served = cx.served_expiry();
+fn certificates(cx: &Context, live: &Live, theme: &Theme) -> Option<Fact> {
+    let served = findings::served_expiry(cx, live);
     let is_installed = cx.succeeded()
         && cx
             .run
@@ -279,7 +289,7 @@ fn certificates(cx: &Context, theme: &Theme) -> Option<Fact> {
     let source = if served.is_some() || is_installed { "" } else { " in the folder" };
     let (day, days_left) = served.or_else(|| cx.certificate_expiry())?;
     if days_left < 0
-        || live::status(cx).is_some_and(|status| days_left == 0 && status.has_expired())
+        || polls::status(cx).is_some_and(|status| days_left == 0 && status.has_expired())
     {
         return Some(Fact::with_symbol("certificates", theme.error(), format!("expired {day}")));
     }
@@ -297,8 +307,8 @@ fn certificates(cx: &Context, theme: &Theme) -> Option<Fact> {
     })
 }
 
-fn last_backup(cx: &Context, theme: &Theme) -> Option<Fact> {
-    let (status, now) = backups::listing(cx)?;
+fn last_backup(cx: &Context, live: &Live, theme: &Theme) -> Option<Fact> {
+    let (status, now) = backups::listing(cx, live)?;
     let unasked = status.unreachable.len();
     if let Some(due) = status.first_due_unix() {
         let time = jiff::Timestamp::from_second(due).ok()?;
@@ -352,7 +362,7 @@ fn broken_connections(cx: &Context, theme: &Theme) -> Option<Fact> {
 /// The members that this computer can reach only through an SSH tunnel. That is not a fault of the
 /// cluster.
 fn tunneled(cx: &Context, width: usize) -> Option<Fact> {
-    let status = live::status(cx)?;
+    let status = polls::status(cx)?;
     let names = status.tunneled();
     if names.is_empty() {
         return None;
@@ -366,6 +376,6 @@ fn tunneled(cx: &Context, width: usize) -> Option<Fact> {
 }
 
 fn cluster_id(cx: &Context, theme: &Theme) -> Option<Fact> {
-    let seen = cx.run.nodes.iter().find_map(|node| live::report(cx, node.plan.name.as_str()))?;
+    let seen = cx.run.nodes.iter().find_map(|node| polls::report(cx, node.plan.name.as_str()))?;
     Some(Fact::new("cluster ID", theme.muted(seen.cluster.to_string())))
 }

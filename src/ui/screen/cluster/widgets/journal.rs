@@ -7,7 +7,7 @@ use crate::{
     base::units::TimeStyle,
     logic::survey::journal::{JournalEntry, Level},
     ui::screen::{
-        cluster::live::journal,
+        cluster::{Live, live::journal},
         frame::{Context, Overlay, names},
         kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
     },
@@ -21,15 +21,15 @@ const GATEWAY_NOTE: &str = "Harmless: quorate's checks use this gateway, etcd's 
 
 /// As an overlay, the journal scrolls. As a panel, it leaves out the long fields of routine
 /// entries.
-pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+pub(crate) fn draw(cx: &Context, live: &Live, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = cx.selected() else { return };
     let is_overlay = cx.overlay == Some(Overlay::Log);
-    let summary = summary(cx, is_overlay);
+    let summary = summary(cx, live, is_overlay);
     let name = names::of_node(cx, node.plan.name.as_str(), writer.width().saturating_sub(24));
     let panel = Panel::new(name).subtitle("etcd's journal").summary(summary).active(is_overlay);
     let mut writer = panel.fill(theme, &mut writer, 0);
 
-    let entries = match journal::tail(cx) {
+    let entries = match journal::tail(cx, live) {
         None => return writer.line(theme.muted("Reading the journal.")),
         Some(Err(error)) => {
             return writer.message(theme.error(), &format!("Cannot read the journal: {error}."));
@@ -53,9 +53,9 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     }
 }
 
-fn summary(cx: &Context, is_overlay: bool) -> &'static str {
-    match journal::tail(cx) {
-        Some(Ok(_)) if journal::is_stale(cx) => "no answer; quorate keeps trying",
+fn summary(cx: &Context, live: &Live, is_overlay: bool) -> &'static str {
+    match journal::tail(cx, live) {
+        Some(Ok(_)) if journal::is_stale(live) => "no answer; quorate keeps trying",
         Some(Ok(_)) if is_overlay && cx.scroll.is_scrolled() => "paused while you scroll",
         Some(Ok(_)) if is_overlay => "following",
         Some(Ok(_)) => "following · l shows all",

@@ -1,4 +1,4 @@
-//! Draws a page's fields, options and list, with their mouse targets. `menu` draws the buttons.
+//! Draws a page's fields, options and list, with their mouse targets. `buttons` draws the buttons.
 
 use ratatui::{
     layout::Rect,
@@ -30,8 +30,13 @@ pub(crate) struct FormView<'a, Id> {
 }
 
 impl<'a, Id: Clone + PartialEq> FormView<'a, Id> {
-    pub(crate) fn new(form: &impl Form<Id = Id>, cx: &'a Context, theme: &'a Theme) -> Self {
-        Self { controls: form.located(cx), cx, theme, label_width: 11 }
+    pub(crate) fn new<S>(
+        form: &impl Form<S, Id = Id>,
+        cx: &'a Context,
+        state: &S,
+        theme: &'a Theme,
+    ) -> Self {
+        Self { controls: form.located(cx, state), cx, theme, label_width: 11 }
     }
 
     /// Sets the cells from the start of a label to the start of its field.

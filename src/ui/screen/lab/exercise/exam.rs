@@ -8,6 +8,7 @@ use crate::{
     logic::{record::exercise::ExerciseAction, training::exercise::Progress},
     ui::screen::{
         frame::{Context, Effect, JobError},
+        lab::LabState,
         model::job::Job,
     },
 };
@@ -41,8 +42,8 @@ impl Attempt {
 }
 
 /// What quorate is doing on the exam's nodes; `None` while it is the student's turn.
-pub fn activity(cx: &Context) -> Option<&'static str> {
-    let attempt = cx.live.exam()?;
+pub fn activity(lab: &LabState) -> Option<&'static str> {
+    let attempt = lab.exam()?;
     match attempt.phase {
         Phase::SettingUp => Some("Setting your lab's cluster aside. This takes up to a minute."),
         Phase::Grading => Some("Checking your cluster. This restarts each member once."),
@@ -55,8 +56,8 @@ pub fn activity(cx: &Context) -> Option<&'static str> {
 }
 
 /// Why the exam has not passed when it was last handed in.
-pub fn rejection_reason(cx: &Context) -> Option<String> {
-    let attempt = cx.live.exam().filter(|attempt| attempt.phase == Phase::Running)?;
+pub fn rejection_reason(lab: &LabState) -> Option<String> {
+    let attempt = lab.exam().filter(|attempt| attempt.phase == Phase::Running)?;
     let grade = attempt.grade.as_ref()?;
     let goal = &attempt.exercise.steps.get(grade.passed)?.goal;
     Some(match &grade.finding {
@@ -67,44 +68,49 @@ pub fn rejection_reason(cx: &Context) -> Option<String> {
 
 /// Whether the check with this index passed when the exam was last handed in. The checks end at
 /// the first failure, so the later ones are unknown.
-pub fn has_met(cx: &Context, index: usize) -> Option<bool> {
-    let passed = cx.live.exam()?.grade.as_ref()?.passed;
+pub fn has_met(lab: &LabState, index: usize) -> Option<bool> {
+    let passed = lab.exam()?.grade.as_ref()?.passed;
     (index <= passed).then_some(index < passed)
 }
 
-fn start_job(cx: &mut Context, phase: Phase, job: fn(Attempt) -> ExerciseJob) -> Vec<Effect> {
-    let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
+fn start_job(lab: &mut LabState, phase: Phase, job: fn(Attempt) -> ExerciseJob) -> Vec<Effect> {
+    let Some(attempt) = &mut lab.exercise else { return Vec::new() };
     attempt.phase = phase;
     vec![Effect::Job(Job::Exercise(job(attempt.clone())))]
 }
 
-pub(crate) fn hand_in(cx: &mut Context) -> Vec<Effect> {
-    start_job(cx, Phase::Grading, ExerciseJob::Grade)
+pub(crate) fn hand_in(lab: &mut LabState) -> Vec<Effect> {
+    start_job(lab, Phase::Grading, ExerciseJob::Grade)
 }
 
 /// Ends the exam. Unless it has passed, it is given up.
-pub(crate) fn bring_lab_back(cx: &mut Context) -> Vec<Effect> {
-    start_job(cx, Phase::BringingBack, ExerciseJob::CleanUp)
+pub(crate) fn bring_lab_back(lab: &mut LabState) -> Vec<Effect> {
+    start_job(lab, Phase::BringingBack, ExerciseJob::CleanUp)
 }
 
-pub(super) fn is_bringing_back(cx: &Context) -> bool {
-    cx.live.exam().is_some_and(|attempt| attempt.phase == Phase::BringingBack)
+pub(super) fn is_bringing_back(lab: &LabState) -> bool {
+    lab.exam().is_some_and(|attempt| attempt.phase == Phase::BringingBack)
 }
 
-pub(super) fn on_graded(cx: &mut Context, result: Result<Progress, JobError>) -> Vec<Effect> {
-    let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
+pub(super) fn on_graded(
+    cx: &mut Context,
+    lab: &mut LabState,
+    result: Result<Progress, JobError>,
+) -> Vec<Effect> {
+    let Some(attempt) = &mut lab.exercise else { return Vec::new() };
     attempt.phase = Phase::Running;
     attempt.grade = result.as_ref().ok().cloned();
 
     let total = attempt.exercise.steps.len();
     match result {
-        Ok(grade) if grade.passed < total => record(cx, &ExerciseAction::NotPassed)
+        Ok(grade) if grade.passed < total => record(cx, lab, &ExerciseAction::NotPassed)
             .into_iter()
-            .chain(record_mistake(cx, &grade))
+            .chain(record_mistake(cx, lab, &grade))
             .collect(),
         Ok(_) => {
-            let passed = record(cx, &ExerciseAction::StepPassed { step: total.saturating_sub(1) });
-            passed.into_iter().chain(bring_lab_back(cx)).collect()
+            let passed =
+                record(cx, lab, &ExerciseAction::StepPassed { step: total.saturating_sub(1) });
+            passed.into_iter().chain(bring_lab_back(lab)).collect()
         }
         Err(error) => {
             cx.notice = Some(format!("Not checked: {error}."));
@@ -113,8 +119,12 @@ pub(super) fn on_graded(cx: &mut Context, result: Result<Progress, JobError>) ->
     }
 }
 
-pub(super) fn on_brought_back(cx: &mut Context, result: Result<(), JobError>) -> Vec<Effect> {
-    let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
+pub(super) fn on_brought_back(
+    cx: &mut Context,
+    lab: &mut LabState,
+    result: Result<(), JobError>,
+) -> Vec<Effect> {
+    let Some(attempt) = &mut lab.exercise else { return Vec::new() };
     attempt.phase = Phase::Running;
     if let Err(error) = result {
         cx.notice = Some(format!("Your lab's cluster is not back: {error}."));
@@ -122,6 +132,6 @@ pub(super) fn on_brought_back(cx: &mut Context, result: Result<(), JobError>) ->
     }
     let end =
         if attempt.has_passed() { ExerciseAction::DoneByHand } else { ExerciseAction::GivenUp };
-    cx.live.awaits_check = true;
-    end_with(cx, &end)
+    lab.awaits_check = true;
+    end_with(cx, lab, &end)
 }

@@ -17,6 +17,7 @@ use crate::{
         kit::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
+        lab::LabState,
     },
 };
 
@@ -96,10 +97,10 @@ impl Building {
     }
 }
 
-impl Form for Building {
+impl Form<LabState> for Building {
     type Id = Exit;
 
-    fn controls(&self, _: &Context) -> Controls<Exit> {
+    fn controls(&self, _: &Context, _: &LabState) -> Controls<Exit> {
         match self.ended {
             Some(Ok(())) => Controls::new().button(Exit::MenuChoice, "Continue"),
             Some(Err(_)) => Controls::new().back(),
@@ -107,7 +108,7 @@ impl Form for Building {
         }
     }
 
-    fn activate(&mut self, _: &mut Context, exit: &Exit) -> Vec<Effect> {
+    fn activate(&mut self, _: &mut Context, _: &mut LabState, exit: &Exit) -> Vec<Effect> {
         vec![Effect::Exit(*exit)]
     }
 
@@ -116,8 +117,8 @@ impl Form for Building {
     }
 }
 
-impl Page for Building {
-    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+impl Page<LabState> for Building {
+    fn key_hints(&self, _: &Context, _: &LabState) -> Vec<KeyHint> {
         let members = &[
             Command::Member(1),
             Command::Member(2),
@@ -141,7 +142,12 @@ impl Page for Building {
         key_hints
     }
 
-    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        _: &mut Context,
+        _: &mut LabState,
+        command: Command,
+    ) -> Vec<Effect> {
         match command {
             Command::Member(number) => {
                 let index = usize::from(number).saturating_sub(1);
@@ -156,7 +162,7 @@ impl Page for Building {
         }
     }
 
-    fn status_line(&self, _: &Context) -> String {
+    fn status_line(&self, _: &Context, _: &LabState) -> String {
         match &self.ended {
             Some(Ok(())) => "Ready. Press Enter when you are.",
             Some(Err(_)) => "Nothing half-built is left behind.",
@@ -166,19 +172,19 @@ impl Page for Building {
         .to_owned()
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+    fn draw(&self, cx: &Context, _: &LabState, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn sidebar_title(&self, _: &Context) -> String {
+    fn sidebar_title(&self, _: &Context, _: &LabState) -> String {
         "Why an odd number?".to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+    fn draw_sidebar(&self, _: &Context, _: &LabState, _: &Theme, writer: &mut RowWriter<'_>) {
         sidebar::paragraphs(writer, &sidebar::quorum_help());
     }
 
-    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+    fn breadcrumbs(&self, _: &Context, _: &LabState) -> Vec<(StepStatus, &'static str)> {
         vec![(StepStatus::Done, "Welcome"), (StepStatus::Current, "Machines")]
     }
 }

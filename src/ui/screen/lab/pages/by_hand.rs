@@ -42,10 +42,9 @@ use crate::{
     },
     runtime::engine::RunCommand,
     ui::screen::{
-        cluster::live::RepairShell,
         frame::{
-            Context, Destination, Dialog, Effect, Exit, Page, PageId, StepStatus, breadcrumbs,
-            form::focus::Focus,
+            Context, Destination, Dialog, Effect, Exit, HandOver, Page, PageId, StepStatus,
+            breadcrumbs, form::focus::Focus,
         },
         kit::{
             key_hint::KeyHint,
@@ -55,9 +54,13 @@ use crate::{
             row_writer::RowWriter,
             theme::Theme,
         },
-        lab::{exercise::help as exercise_help, predictions::Topic, repair_shell},
+        lab::{
+            LabState,
+            exercise::help as exercise_help,
+            repair_shell::{self, RepairShell},
+        },
         run::{
-            hand_over::{self, HandOver},
+            hand_over,
             problems::{Problem, problems},
             widgets::lesson,
         },
@@ -104,17 +107,23 @@ pub struct ByHand {
 
 impl ByHand {
     /// Opens a shell on the node, and starts checking the step there.
-    pub(crate) fn open(&mut self, cx: &mut Context, node: MemberName, step: Step) -> Vec<Effect> {
+    pub(crate) fn open(
+        &mut self,
+        cx: &mut Context,
+        lab: &mut LabState,
+        node: MemberName,
+        step: Step,
+    ) -> Vec<Effect> {
         let is_setup = cx.running() && cx.run.has_intent(Intent::Up) && cx.run.changes.is_empty();
         if is_setup && cx.page == PageId::Guided {
-            return self.open_setup(cx, node, step);
+            return self.open_setup(cx, lab, node, step);
         }
 
         let hides_commands = cx.hides_commands();
         let is_recorded = cx.running() && step.has_hands();
         let opened = Detail::ChecklistOpened { node: node.clone(), step, hides_commands };
 
-        let mut effects = self.open_shell(cx, node, Some(step));
+        let mut effects = self.open_shell(cx, lab, node, Some(step));
         if is_recorded {
             effects.push(record(opened));
         }
@@ -122,27 +131,28 @@ impl ByHand {
     }
 
     /// Opens a shell on the selected node, with the checklist for getting its member back up.
-    pub(crate) fn open_repair(&mut self, cx: &mut Context) -> Vec<Effect> {
+    pub(crate) fn open_repair(&mut self, cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
         let Some(node) = cx.selected().map(|node| node.plan.name.clone()) else {
             return Vec::new();
         };
-        cx.live.shell = Some(RepairShell::new(node.clone()));
-        self.open_shell(cx, node, None).into_iter().chain(repair_shell::probe(cx)).collect()
+        lab.shell = Some(RepairShell::new(node.clone()));
+        self.open_shell(cx, lab, node, None).into_iter().chain(repair_shell::probe(lab)).collect()
     }
 
     /// Moves to another node during a fault, which can affect several.
-    fn switch_repair(&mut self, cx: &mut Context, index: usize) -> Vec<Effect> {
+    fn switch_repair(&mut self, cx: &mut Context, lab: &mut LabState, index: usize) -> Vec<Effect> {
         let Some(node) = cx.run.nodes.get(index).map(|node| node.plan.name.clone()) else {
             return Vec::new();
         };
         cx.node = index;
-        cx.live.shell = Some(RepairShell::new(node.clone()));
-        self.swap_shell(cx, &node).into_iter().chain(repair_shell::probe(cx)).collect()
+        lab.shell = Some(RepairShell::new(node.clone()));
+        self.swap_shell(cx, lab, &node).into_iter().chain(repair_shell::probe(lab)).collect()
     }
 
     fn open_shell(
         &mut self,
         cx: &mut Context,
+        lab: &mut LabState,
         node: MemberName,
         step: Option<Step>,
     ) -> Vec<Effect> {
@@ -150,7 +160,7 @@ impl ByHand {
         cx.overlay = None;
         cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
         *self = Self { node: Some(node), step, return_to: from, ..Self::default() };
-        self.start_shell(cx).into_iter().chain(self.watch(cx)).collect()
+        self.start_shell(cx, lab).into_iter().chain(self.watch(cx)).collect()
     }
 
     fn watch(&self, cx: &Context) -> Option<Effect> {
@@ -162,7 +172,7 @@ impl ByHand {
 
     /// Called after each message, which may have changed the selected node, its step, or the room
     /// for its shell.
-    pub(crate) fn catch_up(&mut self, cx: &mut Context) -> Vec<Effect> {
+    pub(crate) fn catch_up(&mut self, cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
         if cx.page != PageId::ByHand {
             return Vec::from_iter(self.stop_recording());
         }
@@ -173,15 +183,15 @@ impl ByHand {
             if selected != self.node.as_ref() && cx.overlay.is_none() {
                 // The arrows in the menu may go on to a further node.
                 let in_shell = self.in_shell;
-                effects = self.switch_to_index(cx, cx.node);
+                effects = self.switch_to_index(cx, lab, cx.node);
                 self.in_shell = in_shell;
                 self.menu.clear();
                 self.focus.reset();
             }
-            effects.extend(self.follow_step(cx));
-            self.update_menu(cx);
+            effects.extend(self.follow_step(cx, lab));
+            self.update_menu(cx, lab);
         }
-        effects.extend(self.fit_shell(cx));
+        effects.extend(self.fit_shell(cx, lab));
         effects
     }
 
@@ -307,7 +317,7 @@ impl ByHand {
 
     /// Whether the step has ended with all its tasks done, by hand or by quorate. In a setup by
     /// hand, only the last step counts.
-    pub fn done(&self, cx: &Context) -> bool {
+    pub fn done(&self, cx: &Context, lab: &LabState) -> bool {
         // In older logs, the page stays at a step that is done.
         if self.follows_setup && (!self.is_replay || cx.run.is_followed) {
             return self.step == Some(Step::Verify)
@@ -322,7 +332,7 @@ impl ByHand {
             && self.has_current_results(cx)
             && !tasks.is_empty()
             && tasks.iter().all(|task| task.holds);
-        is_step_done || repair_shell::is_done(cx)
+        is_step_done || repair_shell::is_done(cx, lab)
     }
 
     /// Whether the step has succeeded or failed on this node. From then on, it is only checked.
@@ -408,13 +418,13 @@ impl ByHand {
     }
 
     /// The commands for the first open task.
-    fn command(&self, cx: &Context) -> Option<String> {
-        let line = repair_shell::next_command(cx).or_else(|| self.next_command(cx));
+    fn command(&self, cx: &Context, lab: &LabState) -> Option<String> {
+        let line = repair_shell::next_command(cx, lab).or_else(|| self.next_command(cx));
         line.or_else(|| self.next_script(cx))
     }
 
     /// Types the commands, for the user to read and to run with Enter.
-    fn type_command(&mut self, cx: &mut Context) -> Vec<Effect> {
+    fn type_command(&mut self, cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
         self.in_shell = true;
         self.shell.terminal.scroll_to_end();
         let Some(node) = self.node.clone() else { return Vec::new() };
@@ -422,11 +432,11 @@ impl ByHand {
             self.shell.terminal.on_input(b"\r");
             return vec![Effect::TypeSudoPassword(node)];
         }
-        if self.hides_command(cx) {
-            return self.hint(cx);
+        if self.hides_command(cx, lab) {
+            return self.hint(cx, lab);
         }
 
-        let Some(command) = self.command(cx) else { return Vec::new() };
+        let Some(command) = self.command(cx, lab) else { return Vec::new() };
         if let Some(reason) = reason_not_to_type(self.shell.terminal.input_state()) {
             cx.notice = Some(format!("Not typed: {reason}"));
             return Vec::new();
@@ -441,7 +451,7 @@ impl ByHand {
             Effect::ShellInput(node.clone(), bytes),
             record(Detail::CommandTyped { node, task }),
         ];
-        effects.extend(exercise_help::on_command_typed(cx));
+        effects.extend(exercise_help::on_command_typed(cx, lab));
         effects
     }
 
@@ -465,14 +475,14 @@ impl ByHand {
     }
 
     /// Closes the page. After a setup by hand, only quorate's own check is left.
-    fn leave(&mut self, cx: &mut Context) -> Vec<Effect> {
-        cx.live.shell = None;
+    fn leave(&mut self, cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
+        lab.shell = None;
         let end_of_recording = self.stop_recording();
         let Self { return_to: page, step, follows_setup, .. } = std::mem::take(self);
 
         let mut effects = vec![Effect::CloseShells];
         if follows_setup && cx.running() {
-            effects.extend(HandOver::Rest.start(cx));
+            effects.extend(hand_over::start(cx, HandOver::Rest));
         } else {
             effects.push(Effect::Open(Destination::BackTo { page, step }));
             effects.extend(cx.accepts_commands().then_some(Effect::Send(RunCommand::Unwatch)));
@@ -482,38 +492,38 @@ impl ByHand {
     }
 
     /// Leaves the shell for the guided repair of the exercise's fault.
-    fn start_guided_repair(&mut self, cx: &mut Context) -> Vec<Effect> {
-        let next = match repair_shell::guided_repair(cx) {
+    fn start_guided_repair(&mut self, cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
+        let next = match repair_shell::guided_repair(lab) {
             Some(Repair::Restore) => Effect::Open(Destination::Page(PageId::Backups)),
             _ => Effect::Exit(Exit::Repair),
         };
-        let mut effects = self.leave(cx);
+        let mut effects = self.leave(cx, lab);
         effects.push(next);
         effects
     }
 
-    fn enter_label(&self, cx: &Context) -> String {
+    fn enter_label(&self, cx: &Context, lab: &LabState) -> String {
         match self.unstarted_peers(cx).len() {
-            0 if self.done(cx) && self.return_to != PageId::Cluster => "continue".to_owned(),
+            0 if self.done(cx, lab) && self.return_to != PageId::Cluster => "continue".to_owned(),
             0 => "back".to_owned(),
             n => format!("start the other {}", number(n)),
         }
     }
 
     /// The key that types the next command. While that command is hidden, the key gives help.
-    fn type_command_hint(&self, cx: &Context) -> Option<KeyHint> {
+    fn type_command_hint(&self, cx: &Context, lab: &LabState) -> Option<KeyHint> {
         if self.shell.can_answer_sudo() {
             return Some(KeyHint::new(&[Command::TypeCommand], "password"));
         }
 
         let is_shell_open = self.shell.has_output && self.shell.ended.is_none();
-        let has_work = !self.done(cx) || self.correction(cx).is_some();
-        if !is_shell_open || !has_work || self.command(cx).is_none() {
+        let has_work = !self.done(cx, lab) || self.correction(cx).is_some();
+        if !is_shell_open || !has_work || self.command(cx, lab).is_none() {
             return None;
         }
 
-        let label = match self.next_hint(cx) {
-            Some(hint) if self.hides_command(cx) => help::label(hint),
+        let label = match self.next_hint(cx, lab) {
+            Some(hint) if self.hides_command(cx, lab) => help::label(hint),
             _ if self.shell.terminal.is_full_screen() => "",
             _ if self.follows_setup && cx.columns() < MIN_WIDTH_FOR_SIDEBAR => "type it",
             _ => "type it for me",
@@ -522,20 +532,20 @@ impl ByHand {
     }
 
     /// The keys that give help with a step, an exercise or a repair.
-    fn help_hints(&self, cx: &Context) -> Vec<KeyHint> {
+    fn help_hints(&self, cx: &Context, lab: &LabState) -> Vec<KeyHint> {
         let mut key_hints = Vec::new();
         if self.watch_state(cx).is_some()
             && self.open_task(cx).is_some()
-            && let Some(hint) = self.next_hint(cx)
+            && let Some(hint) = self.next_hint(cx, lab)
         {
             key_hints.push(KeyHint::new(&[Command::Hint], help::label(hint)));
         }
-        if cx.live.shell.is_some()
-            && let Some(label) = exercise_help::next_label(cx)
+        if lab.shell.is_some()
+            && let Some(label) = exercise_help::next_label(cx, lab)
         {
             key_hints.push(KeyHint::new(&[Command::Hint], label));
         }
-        if repair_shell::guided_repair(cx).is_some() && !self.done(cx) {
+        if repair_shell::guided_repair(lab).is_some() && !self.done(cx, lab) {
             key_hints.push(KeyHint::new(&[Command::Guided], "step by step"));
         }
         key_hints
@@ -560,8 +570,8 @@ impl ByHand {
     }
 
     /// The status line about the step on the node called `name`.
-    fn step_status(&self, cx: &Context, name: &str) -> String {
-        if self.done(cx) {
+    fn step_status(&self, cx: &Context, lab: &LabState, name: &str) -> String {
+        if self.done(cx, lab) {
             let by_user = match (self.node(cx), self.step) {
                 (Some(node), Some(step)) if node.by_hand.contains(&step) => " by you",
                 _ => "",
@@ -597,9 +607,9 @@ impl ByHand {
     }
 }
 
-impl Page for ByHand {
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let type_command = self.type_command_hint(cx);
+impl Page<LabState> for ByHand {
+    fn key_hints(&self, cx: &Context, lab: &LabState) -> Vec<KeyHint> {
+        let type_command = self.type_command_hint(cx, lab);
         let resize = match (self.shell.terminal.is_full_screen(), self.is_enlarged) {
             (true, _) => "",
             (false, true) => "shrink",
@@ -622,13 +632,13 @@ impl Page for ByHand {
         } else {
             let shell = if self.shell.ended.is_some() { "new shell" } else { "shell" };
             vec![
-                KeyHint::new(&[Command::Enter], self.enter_label(cx)),
+                KeyHint::new(&[Command::Enter], self.enter_label(cx, lab)),
                 KeyHint::new(&[Command::Focus], shell),
             ]
         };
         key_hints.push(KeyHint::new(&[Command::PageUp, Command::PageDown], ""));
-        key_hints.extend(self.help_hints(cx));
-        if cx.live.shell.is_some() && cx.live.fault().is_some() {
+        key_hints.extend(self.help_hints(cx, lab));
+        if lab.shell.is_some() && lab.fault().is_some() {
             key_hints.push(menu::machine_hint(cx, ""));
         }
         key_hints.extend(self.recording_hint(cx));
@@ -647,39 +657,44 @@ impl Page for ByHand {
         key_hints
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        cx: &mut Context,
+        lab: &mut LabState,
+        command: Command,
+    ) -> Vec<Effect> {
         match command {
             Command::Focus if self.in_shell => {
                 self.in_shell = false;
                 self.focus.reset();
             }
-            Command::Focus => return self.enter_shell(cx),
-            Command::Back if self.follows_setup => return self.enter_shell(cx),
+            Command::Focus => return self.enter_shell(cx, lab),
+            Command::Back if self.follows_setup => return self.enter_shell(cx, lab),
             Command::Member(number) if !self.follows_setup => {
-                return self.switch_repair(cx, usize::from(number).saturating_sub(1));
+                return self.switch_repair(cx, lab, usize::from(number).saturating_sub(1));
             }
             Command::Member(number) => {
-                return self.switch_to_index(cx, usize::from(number).saturating_sub(1));
+                return self.switch_to_index(cx, lab, usize::from(number).saturating_sub(1));
             }
             Command::PageUp | Command::PageDown => self.scroll(command),
-            Command::Guided => return self.start_guided_repair(cx),
+            Command::Guided => return self.start_guided_repair(cx, lab),
             Command::Enlarge => {
                 self.is_enlarged = !self.is_enlarged;
                 self.in_shell |= self.follows_setup && self.shell.ended.is_none();
             }
             Command::RecordShell => return self.toggle_recording(),
-            Command::TypeCommand => return self.type_command(cx),
+            Command::TypeCommand => return self.type_command(cx, lab),
             Command::Enter if !self.unstarted_peers(cx).is_empty() => {
                 let nodes = self.unstarted_peers(cx);
                 return vec![Effect::Send(RunCommand::RunUntil { nodes, step: Step::Start })];
             }
-            Command::Enter | Command::Back => return self.leave(cx),
-            Command::Hint if cx.live.shell.is_some() => {
-                let mut effects = exercise_help::give(cx);
-                effects.extend(repair_shell::probe(cx));
+            Command::Enter | Command::Back => return self.leave(cx, lab),
+            Command::Hint if lab.shell.is_some() => {
+                let mut effects = exercise_help::give(cx, lab);
+                effects.extend(repair_shell::probe(lab));
                 return effects;
             }
-            Command::Hint => return self.hint(cx),
+            Command::Hint => return self.hint(cx, lab),
             Command::Retry => return vec![Effect::Send(RunCommand::Recheck { delayed: false })],
             Command::Undo => {
                 if let Some(step) = self.step_to_undo(cx) {
@@ -693,23 +708,18 @@ impl Page for ByHand {
         Vec::new()
     }
 
-    fn enter_changes_machines(&self, _: &Context) -> bool {
+    fn enter_changes_machines(&self, _: &Context, _: &LabState) -> bool {
         !self.follows_setup || matches!(self.focus.get(), Some(MenuEntry::HandOver(_)))
     }
 
-    fn breadcrumbs(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
+    fn breadcrumbs(&self, cx: &Context, _: &LabState) -> Vec<(StepStatus, &'static str)> {
         match &self.node {
             Some(node) if self.follows_setup => self.steps_of(cx, node),
             _ => breadcrumbs::for_run(cx),
         }
     }
 
-    fn prediction_topic(&self, cx: &Context) -> Option<Topic> {
-        let is_open = matches!(self.step_state(cx)?, StepState::Open | StepState::WaitsForQuorum);
-        self.step.filter(|_| is_open).map(Topic::Shell)
-    }
-
-    fn status_line(&self, cx: &Context) -> String {
+    fn status_line(&self, cx: &Context, lab: &LabState) -> String {
         let name = self.node.as_ref().map(ToString::to_string).unwrap_or_default();
         if let Some(reason) = &self.shell.ended {
             let keys = if self.follows_setup { "" } else { " Press Enter to go back." };
@@ -719,20 +729,20 @@ impl Page for ByHand {
             return format!("No connection to {name}. The shell and your typing are kept.");
         }
         if self.has_menu() {
-            return self.menu_status(cx).to_owned();
+            return self.menu_status(cx, lab).to_owned();
         }
         if self.shell.terminal.cut_columns() > 0 {
             return self.describe_cut_table(cx);
         }
 
-        if cx.live.shell.is_some() {
-            return repair::status_line(cx, &name);
+        if lab.shell.is_some() {
+            return repair::status_line(cx, lab, &name);
         }
         if self.node(cx).is_some_and(|node| node.undoing.is_some()) {
             return format!("Undoing it on {name}. The log shows each change.");
         }
         match (self.follows_setup, cx.running()) {
-            (false, _) => self.step_status(cx, &name),
+            (false, _) => self.step_status(cx, lab, &name),
             (true, false) => "The run has ended. Press F2, then Enter, for its result.".to_owned(),
             (true, true) => {
                 let nodes = cx.run.nodes.iter().map(|node| &node.plan.name);
@@ -746,39 +756,45 @@ impl Page for ByHand {
         }
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(self, cx, theme, parts, buf);
+    fn draw(&self, cx: &Context, lab: &LabState, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, lab, theme, parts, buf);
     }
 
-    fn fills_window(&self, _: &Context) -> bool {
+    fn fills_window(&self, _: &Context, _: &LabState) -> bool {
         self.follows_setup || self.has_large_shell() || self.step == Some(Step::Verify)
     }
 
-    fn commands_step(&self, _: &Context) -> Option<Step> {
+    fn commands_step(&self, _: &Context, _: &LabState) -> Option<Step> {
         self.step
     }
 
-    fn sidebar_title(&self, cx: &Context) -> String {
-        let shell = if repair_shell::tutorial(cx).is_some() { "This exercise" } else { "Shell" };
+    fn sidebar_title(&self, _: &Context, lab: &LabState) -> String {
+        let shell = if repair_shell::tutorial(lab).is_some() { "This exercise" } else { "Shell" };
         self.step.map_or(shell, Step::title).to_owned()
     }
 
-    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-        if let Some(exercise) = repair_shell::tutorial(cx) {
-            return tutorial::draw_sidebar(exercise, cx, theme, writer);
+    fn draw_sidebar(
+        &self,
+        cx: &Context,
+        lab: &LabState,
+        theme: &Theme,
+        writer: &mut RowWriter<'_>,
+    ) {
+        if let Some(exercise) = repair_shell::tutorial(lab) {
+            return tutorial::draw_sidebar(exercise, cx, lab, theme, writer);
         }
-        if cx.lesson.is_none() && theme.has_keys {
-            view::draw_sidebar(self, cx, theme, writer);
+        if theme.has_keys {
+            view::draw_sidebar(self, cx, lab, theme, writer);
         }
-        match self.lesson(cx) {
+        match self.lesson(cx, lab) {
             Some(step) => lesson::draw(cx, Some(step), theme, writer, false),
             None => repair::draw_sidebar(theme, writer),
         }
     }
 
-    fn lesson(&self, cx: &Context) -> Option<Step> {
+    fn lesson(&self, _: &Context, lab: &LabState) -> Option<Step> {
         // The lessons of a setup would mislead in a repair. A guided repair has its own.
-        self.step.or_else(|| repair_shell::guided_repair(cx).map(|_| Step::Members))
+        self.step.or_else(|| repair_shell::guided_repair(lab).map(|_| Step::Members))
     }
 }
 

@@ -16,6 +16,7 @@ use crate::{
             key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter,
             text, theme::Theme,
         },
+        lab::LabState,
     },
 };
 
@@ -24,15 +25,15 @@ pub struct Disposable {
     focus: Focus<()>,
 }
 
-impl Form for Disposable {
+impl Form<LabState> for Disposable {
     type Id = ();
 
-    fn controls(&self, _: &Context) -> Controls<()> {
+    fn controls(&self, _: &Context, _: &LabState) -> Controls<()> {
         Controls::new().button((), "Confirm").key_button("Quit", Command::Quit)
     }
 
-    fn activate(&mut self, cx: &mut Context, (): &()) -> Vec<Effect> {
-        if let Some(spec) = &cx.spec {
+    fn activate(&mut self, cx: &mut Context, _: &mut LabState, (): &()) -> Vec<Effect> {
+        if let Some(spec) = &cx.inputs.spec {
             let name = spec.cluster.name.to_string();
             cx.dialogs.push_front(Dialog::confirm(Confirmation::Disposable, name));
         }
@@ -44,27 +45,33 @@ impl Form for Disposable {
     }
 }
 
-impl Page for Disposable {
-    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+impl Page<LabState> for Disposable {
+    fn key_hints(&self, _: &Context, _: &LabState) -> Vec<KeyHint> {
         vec![KeyHint::new(&[Command::Enter], "confirm"), KeyHint::new(&[Command::Quit], "quit")]
     }
 
-    fn status_line(&self, _: &Context) -> String {
+    fn status_line(&self, _: &Context, _: &LabState) -> String {
         "If these are your course's machines, press Enter.".to_owned()
     }
 
-    fn handle_command(&mut self, _: &mut Context, _: Command) -> Vec<Effect> {
+    fn handle_command(&mut self, _: &mut Context, _: &mut LabState, _: Command) -> Vec<Effect> {
         vec![Effect::Exit(Exit::Quit)]
     }
 
-    fn on_answer(&mut self, _: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+    fn on_answer(
+        &mut self,
+        _: &mut Context,
+        _: &mut LabState,
+        kind: DialogKind,
+        choice: Choice,
+    ) -> Vec<Effect> {
         let is_confirmed =
             kind == DialogKind::Confirm(Confirmation::Disposable) && choice == Choice::Submit;
         if is_confirmed { vec![Effect::Exit(Exit::Rerun)] } else { Vec::new() }
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        let Some(spec) = &cx.spec else { return };
+    fn draw(&self, cx: &Context, _: &LabState, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        let Some(spec) = &cx.inputs.spec else { return };
         let mut writer =
             Panel::new("Are these machines disposable?").active(true).draw(theme, parts.body, buf);
         let warning = format!(
@@ -93,17 +100,17 @@ impl Page for Disposable {
             .paragraph("If anything on them matters, quit, and remove `disposable` from the file.");
     }
 
-    fn sidebar_title(&self, _: &Context) -> String {
+    fn sidebar_title(&self, _: &Context, _: &LabState) -> String {
         "Why ask?".to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+    fn draw_sidebar(&self, _: &Context, _: &LabState, _: &Theme, writer: &mut RowWriter<'_>) {
         let text = "A cluster file can be copied and edited. So your answer counts only for these \
                     machines, and quorate asks again if the file leads to others.";
         sidebar::paragraphs(writer, &[text.to_owned()]);
     }
 
-    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+    fn breadcrumbs(&self, _: &Context, _: &LabState) -> Vec<(StepStatus, &'static str)> {
         Vec::new()
     }
 }

@@ -18,7 +18,6 @@ use crate::{
     },
     runtime::engine::{DrillStep, RunCommand},
     ui::screen::{
-        cluster::live,
         frame::{
             Context, Destination, Dialog, Effect, Exit, Form, Page, PageId, StepStatus,
             form::{controls::Controls, focus::Focus},
@@ -27,7 +26,8 @@ use crate::{
         kit::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
-        lab::predictions::Topic,
+        lab::LabState,
+        run::polls,
     },
 };
 
@@ -100,7 +100,7 @@ pub fn choices(cx: &Context) -> Vec<DrillAction> {
 
 /// The actions before a drill has begun, and after it has ended.
 fn idle_choices(cx: &Context) -> Vec<DrillAction> {
-    let stop = live::leader(cx).map(DrillAction::Stop);
+    let stop = polls::leader(cx).map(DrillAction::Stop);
     let mut choices: Vec<_> = stop.into_iter().chain([DrillAction::Leave]).collect();
     if !cx.machines().may_break() || cx.run.drill.is_some() {
         choices.reverse();
@@ -113,7 +113,7 @@ fn choices_during(drill: &DrillState, cx: &Context) -> Vec<DrillAction> {
     let down = stopped.len();
     let permission = may_stop(cx.run.nodes.len(), down, cx.machines());
     // Wait for a new leader: stopping another member during the election would teach nothing.
-    let next = live::leader(cx)
+    let next = polls::leader(cx)
         .filter(|node| !stopped.contains(node) && permission != StopPermission::Forbidden);
 
     let mut choices = Vec::new();
@@ -132,8 +132,8 @@ fn choices_during(drill: &DrillState, cx: &Context) -> Vec<DrillAction> {
 }
 
 impl Drill {
-    fn selected(&self, cx: &Context) -> Option<DrillAction> {
-        let kind = self.focused(cx)?;
+    fn selected(&self, cx: &Context, lab: &LabState) -> Option<DrillAction> {
+        let kind = self.focused(cx, lab)?;
         choices(cx).into_iter().find(|action| discriminant(action) == kind)
     }
 
@@ -165,10 +165,10 @@ impl Drill {
     }
 }
 
-impl Form for Drill {
+impl Form<LabState> for Drill {
     type Id = Discriminant<DrillAction>;
 
-    fn controls(&self, cx: &Context) -> Controls<Self::Id> {
+    fn controls(&self, cx: &Context, _: &LabState) -> Controls<Self::Id> {
         let mut controls = Controls::new().stepwise();
         for action in choices(cx) {
             controls = controls.button(discriminant(&action), action.title());
@@ -176,8 +176,8 @@ impl Form for Drill {
         controls
     }
 
-    fn activate(&mut self, cx: &mut Context, _: &Self::Id) -> Vec<Effect> {
-        let action = self.selected(cx);
+    fn activate(&mut self, cx: &mut Context, lab: &mut LabState, _: &Self::Id) -> Vec<Effect> {
+        let action = self.selected(cx, lab);
         self.focus.reset();
         action.map_or_else(Vec::new, |action| self.run_action(cx, action))
     }
@@ -187,9 +187,9 @@ impl Form for Drill {
     }
 }
 
-impl Page for Drill {
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let label = self.selected(cx).as_ref().map_or("select", DrillAction::enter_label);
+impl Page<LabState> for Drill {
+    fn key_hints(&self, cx: &Context, lab: &LabState) -> Vec<KeyHint> {
+        let label = self.selected(cx, lab).as_ref().map_or("select", DrillAction::enter_label);
         let (back, quit) =
             if active_drill(cx).is_some() { ("end", "stop") } else { ("back", "quit") };
         vec![
@@ -203,7 +203,12 @@ impl Page for Drill {
         ]
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        cx: &mut Context,
+        _: &mut LabState,
+        command: Command,
+    ) -> Vec<Effect> {
         match command {
             Command::Quit | Command::Interrupt if active_drill(cx).is_none() => {
                 vec![Effect::Exit(Exit::Quit)]
@@ -213,15 +218,15 @@ impl Page for Drill {
         }
     }
 
-    fn enter_changes_machines(&self, cx: &Context) -> bool {
-        self.selected(cx) != Some(DrillAction::Leave)
+    fn enter_changes_machines(&self, cx: &Context, lab: &LabState) -> bool {
+        self.selected(cx, lab) != Some(DrillAction::Leave)
     }
 
-    fn status_line(&self, cx: &Context) -> String {
+    fn status_line(&self, cx: &Context, lab: &LabState) -> String {
         let Some(drill) = active_drill(cx) else {
             return match &cx.run.drill {
                 Some(_) => "The drill is over. All members are up again.".to_owned(),
-                None if self.selected(cx) == Some(DrillAction::Leave) => {
+                None if self.selected(cx, lab) == Some(DrillAction::Leave) => {
                     "To begin, choose Stop. The member restarts by itself after 60 s.".to_owned()
                 }
                 None => {
@@ -255,43 +260,40 @@ impl Page for Drill {
         }
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(cx, theme, parts.body, buf);
+    fn draw(&self, cx: &Context, lab: &LabState, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(cx, lab, theme, parts.body, buf);
     }
 
-    fn headline(&self, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    fn headline(
+        &self,
+        cx: &Context,
+        _: &LabState,
+        theme: &Theme,
+        width: usize,
+    ) -> Vec<Line<'static>> {
         view::headline(self, cx, theme, width)
     }
 
-    fn fills_window(&self, _: &Context) -> bool {
+    fn fills_window(&self, _: &Context, _: &LabState) -> bool {
         true
     }
 
-    fn prediction_topic(&self, cx: &Context) -> Option<Topic> {
-        let down_after_stop = choices(cx).into_iter().find_map(|choice| match choice {
-            DrillAction::Stop(_) => Some(1),
-            DrillAction::StopAnother(_, down) | DrillAction::LoseQuorum(_, down) => Some(down + 1),
-            _ => None,
-        });
-        Some(Topic::Drill { down_after_stop })
-    }
-
-    fn sidebar_title(&self, _: &Context) -> String {
+    fn sidebar_title(&self, _: &Context, _: &LabState) -> String {
         Step::Drill.title().to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    fn draw_sidebar(&self, _: &Context, _: &LabState, theme: &Theme, writer: &mut RowWriter<'_>) {
         prose::write(writer, theme, &lesson(Step::Drill).background);
     }
 
-    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+    fn on_open(&mut self, cx: &mut Context, _: &mut LabState) -> Vec<Effect> {
         // Clear a finished drill from the screen; its results stay in the log.
         cx.run.state.drill.take_if(|drill| drill.ended);
         *self = Self { breaks_quorum: self.breaks_quorum, ..Self::default() };
         Vec::new()
     }
 
-    fn breadcrumbs(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
+    fn breadcrumbs(&self, cx: &Context, _: &LabState) -> Vec<(StepStatus, &'static str)> {
         stages(cx)
     }
 }
@@ -328,4 +330,13 @@ fn stages(cx: &Context) -> Vec<(StepStatus, &'static str)> {
         .enumerate()
         .map(|(index, name)| (StepStatus::for_index(index, current), name))
         .collect()
+}
+
+/// How many members will be down after the next stop; `None` if no stop is on offer.
+pub(crate) fn down_after_stop(cx: &Context) -> Option<usize> {
+    choices(cx).into_iter().find_map(|choice| match choice {
+        DrillAction::Stop(_) => Some(1),
+        DrillAction::StopAnother(_, down) | DrillAction::LoseQuorum(_, down) => Some(down + 1),
+        _ => None,
+    })
 }

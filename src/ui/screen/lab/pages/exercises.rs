@@ -20,6 +20,7 @@ use crate::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
         lab::{
+            LabState,
             exercise::{
                 self,
                 exam::{self, ExamChoice},
@@ -38,34 +39,35 @@ pub struct Exercises {
 }
 
 impl Exercises {
-    fn selected(&self, cx: &Context) -> Entry {
-        self.focused(cx).unwrap_or_else(|| next(cx))
+    fn selected(&self, cx: &Context, lab: &LabState) -> Entry {
+        self.focused(cx, lab).unwrap_or_else(|| next(cx, lab))
     }
 
     /// The question that the number keys answer.
-    fn open_question(&self, cx: &Context) -> Option<AskedQuestion> {
-        if self.selected(cx) == Entry::Predictions {
+    fn open_question(&self, cx: &Context, lab: &LabState) -> Option<AskedQuestion> {
+        if self.selected(cx, lab) == Entry::Predictions {
             missing_predictions::asked_here(cx)
         } else {
             None
         }
     }
 
-    fn answer(&mut self, cx: &Context, number: u8) -> Option<Effect> {
-        let question = self.open_question(cx)?;
-        self.focus.set(self.selected(cx));
-        self.reason = cx.course.prediction(question.step, question.down)?.reason.as_deref();
+    fn answer(&mut self, cx: &Context, lab: &LabState, number: u8) -> Option<Effect> {
+        let question = self.open_question(cx, lab)?;
+        self.focus.set(self.selected(cx, lab));
+        self.reason = cx.inputs.course.prediction(question.step, question.down)?.reason.as_deref();
         missing_predictions::answer(question, number)
     }
 
-    fn enter(&mut self, cx: &mut Context) -> Vec<Effect> {
-        let entry = match self.selected(cx) {
+    fn enter(&mut self, cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
+        let entry = match self.selected(cx, lab) {
             Entry::Predictions if missing_predictions::need_drill(cx) => Entry::Drill,
             entry if entry.needs_disposable(cx) => return Vec::new(),
             entry => entry,
         };
 
-        let obstacle = if entry.attempt(cx).is_none() { exercise::obstacle(cx) } else { None };
+        let obstacle =
+            if entry.attempt(lab).is_none() { exercise::obstacle(cx, lab) } else { None };
         match (entry, obstacle) {
             (Entry::Setup(_) | Entry::Predictions, _) => Vec::new(),
             (Entry::Report, _) => vec![Effect::Job(Job::Report)],
@@ -77,38 +79,40 @@ impl Exercises {
                 vec![Effect::Open(Destination::Drill { breaks_quorum: false })]
             }
             (Entry::Drill, _) => vec![Effect::Exit(Exit::CheckForDrill)],
-            (Entry::Exercise(exercise), _) if exercise.is_exam() => ask_about_exam(cx, exercise),
+            (Entry::Exercise(exercise), _) if exercise.is_exam() => {
+                ask_about_exam(cx, lab, exercise)
+            }
             (Entry::Exercise(_) | Entry::Surprise, _) => {
                 let mut effects = Vec::new();
-                if entry.attempt(cx).is_none() {
-                    effects = exercise::begin(cx, entry.exercise());
+                if entry.attempt(lab).is_none() {
+                    effects = exercise::begin(cx, lab, entry.exercise());
                 }
                 self.focus.reset();
-                effects.extend(exercise::resume(cx));
+                effects.extend(exercise::resume(cx, lab));
                 effects
             }
         }
     }
 }
 
-fn enter_label(entry: Entry, cx: &Context) -> &'static str {
+fn enter_label(entry: Entry, cx: &Context, lab: &LabState) -> &'static str {
     match entry {
         Entry::Predictions if missing_predictions::need_drill(cx) => "start the drill",
         Entry::Setup(_) | Entry::Predictions => "",
         _ if entry.needs_disposable(cx) => "",
         Entry::Report => "save the report",
-        _ if exam::activity(cx).is_some() => "",
-        _ if entry.attempt(cx).is_some() => "continue",
-        _ if exercise::obstacle(cx).is_some() => "",
-        _ if entry.is_done(cx) => "do it again",
+        _ if exam::activity(lab).is_some() => "",
+        _ if entry.attempt(lab).is_some() => "continue",
+        _ if exercise::obstacle(cx, lab).is_some() => "",
+        _ if entry.is_done(cx, lab) => "do it again",
         _ => "start",
     }
 }
 
 /// The status line for an entry that is neither in progress nor blocked.
-fn idle_status(entry: Entry, cx: &Context) -> String {
+fn idle_status(entry: Entry, cx: &Context, lab: &LabState) -> String {
     let line = match entry.section() {
-        Section::Setup if entry.is_done(cx) => "This part is done.",
+        Section::Setup if entry.is_done(cx, lab) => "This part is done.",
         Section::Setup if entry == Entry::Predictions => "Wrong answers count, too.",
         Section::Setup => "To do the setup again, choose Start over on the cluster's page.",
         Section::Tutorials if entry == Entry::Drill => "A stopped member restarts by itself.",
@@ -120,14 +124,14 @@ fn idle_status(entry: Entry, cx: &Context) -> String {
     line.to_owned()
 }
 
-fn ask_about_exam(cx: &mut Context, exercise: &Exercise) -> Vec<Effect> {
+fn ask_about_exam(cx: &mut Context, lab: &mut LabState, exercise: &Exercise) -> Vec<Effect> {
     let nodes = cx.run.nodes.iter().take(exercise.node_count());
     let nodes: Vec<_> = nodes.map(|node| node.plan.name.clone()).collect();
 
-    let choices = match cx.live.exam() {
+    let choices = match lab.exam() {
         None => vec![Choice::Cancel, Choice::Exam(ExamChoice::Start)],
-        Some(_) if exam::activity(cx).is_some() => return Vec::new(),
-        Some(attempt) if attempt.has_passed() => return exam::bring_lab_back(cx),
+        Some(_) if exam::activity(lab).is_some() => return Vec::new(),
+        Some(attempt) if attempt.has_passed() => return exam::bring_lab_back(lab),
         Some(_) => {
             let shells = (0..nodes.len()).map(ExamChoice::Shell);
             let choices =
@@ -141,17 +145,17 @@ fn ask_about_exam(cx: &mut Context, exercise: &Exercise) -> Vec<Effect> {
     Vec::new()
 }
 
-impl Form for Exercises {
+impl Form<LabState> for Exercises {
     type Id = Entry;
 
     /// The view draws the rows itself, in sections.
-    fn controls(&self, cx: &Context) -> Controls<Entry> {
-        let controls = Controls::new().stepwise().initial(next(cx));
-        entries(cx).into_iter().fold(controls, |controls, entry| controls.entry(entry, "", ""))
+    fn controls(&self, cx: &Context, lab: &LabState) -> Controls<Entry> {
+        let controls = Controls::new().stepwise().initial(next(cx, lab));
+        entries(cx, lab).into_iter().fold(controls, |controls, entry| controls.entry(entry, "", ""))
     }
 
-    fn activate(&mut self, cx: &mut Context, _: &Entry) -> Vec<Effect> {
-        self.enter(cx)
+    fn activate(&mut self, cx: &mut Context, lab: &mut LabState, _: &Entry) -> Vec<Effect> {
+        self.enter(cx, lab)
     }
 
     fn focus(&self) -> &Focus<Self::Id> {
@@ -159,14 +163,14 @@ impl Form for Exercises {
     }
 }
 
-impl Page for Exercises {
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let entry = self.selected(cx);
-        let enter = enter_label(entry, cx);
+impl Page<LabState> for Exercises {
+    fn key_hints(&self, cx: &Context, lab: &LabState) -> Vec<KeyHint> {
+        let entry = self.selected(cx, lab);
+        let enter = enter_label(entry, cx, lab);
         let mut key_hints =
             vec![KeyHint::new(&[Command::Enter], enter), KeyHint::arrows_up_down("choose")];
-        key_hints.extend(self.open_question(cx).as_ref().and_then(predictions::answer_keys));
-        if cx.live.tutorial().is_some_and(|attempt| !attempt.is_setting_up()) {
+        key_hints.extend(self.open_question(cx, lab).as_ref().and_then(predictions::answer_keys));
+        if lab.tutorial().is_some_and(|attempt| !attempt.is_setting_up()) {
             key_hints.push(KeyHint::new(&[Command::Undo], "give up"));
         }
 
@@ -175,22 +179,22 @@ impl Page for Exercises {
             if entry == Entry::Report { "" } else { "report" },
         ));
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
-        if cx.live.exam().is_none() {
+        if lab.exam().is_none() {
             key_hints.push(KeyHint::new(&[Command::Back], "back"));
         }
         key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
         key_hints
     }
 
-    fn status_line(&self, cx: &Context) -> String {
-        if let Some(activity) = exam::activity(cx) {
+    fn status_line(&self, cx: &Context, lab: &LabState) -> String {
+        if let Some(activity) = exam::activity(lab) {
             return activity.to_owned();
         }
 
-        let entry = self.selected(cx);
-        let line = match (entry.attempt(cx), exercise::obstacle(cx), &cx.live.last_result) {
+        let entry = self.selected(cx, lab);
+        let line = match (entry.attempt(lab), exercise::obstacle(cx, lab), &lab.last_result) {
             _ if entry.needs_disposable(cx) => "It also runs on this computer: quorate practice",
-            _ if self.open_question(cx).is_some() => {
+            _ if self.open_question(cx, lab).is_some() => {
                 "Press the number of your answer. The report notes that it came afterwards."
             }
             (Some(attempt), ..) if attempt.is_setting_up() => "Setting it up.",
@@ -198,18 +202,23 @@ impl Page for Exercises {
                 "Passed. Press Enter to bring your lab's cluster back."
             }
             (Some(_), ..) => "You can quit, and continue another day.",
-            (None, Some(obstacle), _) if entry != Entry::Report || cx.live.awaits_check => obstacle,
+            (None, Some(obstacle), _) if entry != Entry::Report || lab.awaits_check => obstacle,
             (None, None, Some(result)) if self.focus.get().is_none() => result,
-            _ => return idle_status(entry, cx),
+            _ => return idle_status(entry, cx, lab),
         };
         line.to_owned()
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        cx: &mut Context,
+        lab: &mut LabState,
+        command: Command,
+    ) -> Vec<Effect> {
         match command {
-            Command::Member(number) => return Vec::from_iter(self.answer(cx, number)),
-            Command::Undo => return exercise::give_up(cx),
-            Command::Back if cx.live.awaits_check => return vec![Effect::Exit(Exit::Check)],
+            Command::Member(number) => return Vec::from_iter(self.answer(cx, lab, number)),
+            Command::Undo => return exercise::give_up(cx, lab),
+            Command::Back if lab.awaits_check => return vec![Effect::Exit(Exit::Check)],
             Command::Back => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             _ => {}
@@ -217,39 +226,53 @@ impl Page for Exercises {
         Vec::new()
     }
 
-    fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
-        let (Choice::Exam(choice), Some(exercise)) = (choice, self.selected(cx).exercise()) else {
+    fn on_answer(
+        &mut self,
+        cx: &mut Context,
+        lab: &mut LabState,
+        _: DialogKind,
+        choice: Choice,
+    ) -> Vec<Effect> {
+        let (Choice::Exam(choice), Some(exercise)) = (choice, self.selected(cx, lab).exercise())
+        else {
             return Vec::new();
         };
         // The pointer stays on the exam, whose result is shown there.
-        self.focus.set(self.selected(cx));
+        self.focus.set(self.selected(cx, lab));
         match choice {
-            ExamChoice::Start => exercise::begin(cx, Some(exercise)),
+            ExamChoice::Start => exercise::begin(cx, lab, Some(exercise)),
             ExamChoice::Shell(index) => {
                 cx.node = index;
                 vec![Effect::Open(Destination::Shell)]
             }
-            ExamChoice::HandIn => exam::hand_in(cx),
-            ExamChoice::GiveUp => exam::bring_lab_back(cx),
+            ExamChoice::HandIn => exam::hand_in(lab),
+            ExamChoice::GiveUp => exam::bring_lab_back(lab),
         }
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    fn draw(&self, cx: &Context, lab: &LabState, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, lab, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
+    fn on_open(&mut self, _: &mut Context, _: &mut LabState) -> Vec<Effect> {
         *self = Self::default();
         Vec::new()
     }
 
-    fn sidebar_title(&self, _: &Context) -> String {
+    fn sidebar_title(&self, _: &Context, _: &LabState) -> String {
         "How it works".to_owned()
     }
 
-    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    fn draw_sidebar(
+        &self,
+        cx: &Context,
+        lab: &LabState,
+        theme: &Theme,
+        writer: &mut RowWriter<'_>,
+    ) {
         let questions = view::questions(cx, theme, writer.width());
-        if self.selected(cx) == Entry::Report && cx.overlay.is_some() && !questions.is_empty() {
+        if self.selected(cx, lab) == Entry::Report && cx.overlay.is_some() && !questions.is_empty()
+        {
             return writer.lines(questions);
         }
         let lines = [

@@ -10,6 +10,7 @@ use crate::{
     },
     ui::screen::{
         frame::{Context, Effect, JobError},
+        lab::LabState,
         model::job::Job,
         run::widgets::step_panels::manual_watch,
     },
@@ -26,14 +27,14 @@ fn pending(cx: &Context) -> Option<&AskedQuestion> {
 }
 
 /// Starts the question's script, or records the answer, as soon as that is possible.
-pub(super) fn advance(cx: &mut Context) -> Option<Effect> {
+pub(super) fn advance(cx: &mut Context, lab: &mut LabState) -> Option<Effect> {
     let asked = pending(cx)?;
-    let observed = match &cx.course.prediction(asked.step, asked.down)?.source {
+    let observed = match &cx.inputs.course.prediction(asked.step, asked.down)?.source {
         Source::Script(text) => match node_to_observe(cx, asked.step) {
             Some(node) => {
                 let node = node.plan.name.clone();
                 let script = script(text, cx.run.nodes.len());
-                cx.predicting = State::Observing;
+                lab.predicting = State::Observing;
                 return Some(Effect::Job(Job::Observe { node, script }));
             }
             None if has_later_step_begun(cx, asked.step) => unobserved(OVERTAKEN),
@@ -43,7 +44,7 @@ pub(super) fn advance(cx: &mut Context) -> Option<Effect> {
         Source::Watch(Watch::TestValue) => observe_test_value(cx)?,
         Source::Watch(Watch::Writes) => observe_writes(cx, cx.run.drill.as_ref(), asked.down)?,
     };
-    Some(record(cx, PredictionEvent::Observed(observed)))
+    Some(record(lab, PredictionEvent::Observed(observed)))
 }
 
 /// The node to run the question's script on: one that has finished `step`, preferably by hand, and
@@ -71,14 +72,15 @@ fn has_moved_on(cx: &Context, node: &NodeState, step: Step) -> bool {
 /// Takes in the output of a question's script.
 pub(crate) fn on_script_ended(
     cx: &mut Context,
+    lab: &mut LabState,
     output: &Result<String, JobError>,
 ) -> Option<Effect> {
-    cx.predicting = State::Idle;
+    lab.predicting = State::Idle;
     let asked = pending(cx)?;
     let observed = match output.as_ref().map(|output| output.trim().split_once('\n')) {
         _ if has_later_step_begun(cx, asked.step) => unobserved(OVERTAKEN),
         Ok(Some((answer, evidence))) if asked.answers.iter().any(|offered| offered == answer) => {
-            let question = cx.course.prediction(asked.step, asked.down)?;
+            let question = cx.inputs.course.prediction(asked.step, asked.down)?;
             match question.ungraded.get(answer) {
                 Some(reason) => unobserved(reason),
                 None => ObservedAnswer {
@@ -90,7 +92,7 @@ pub(crate) fn on_script_ended(
         Ok(_) => unobserved("The node gave none of the answers"),
         Err(error) => unobserved(&format!("The check failed: {error}")),
     };
-    Some(record(cx, PredictionEvent::Observed(observed)))
+    Some(record(lab, PredictionEvent::Observed(observed)))
 }
 
 fn observe_test_value(cx: &Context) -> Option<ObservedAnswer> {

@@ -5,13 +5,13 @@ use ratatui::{
     text::{Line, Span},
 };
 
+use super::Topic;
 use crate::{
     logic::run_view::predictions::Prediction,
     ui::screen::{
         frame::{Context, mouse::Target},
         kit::{keymap::Command, row_writer::RowWriter, text, theme::Theme},
-        lab::predictions,
-        model::Model,
+        lab::{LabState, predictions},
     },
 };
 
@@ -24,12 +24,19 @@ const MIN_RESULT_WIDTH: usize = 60;
 /// A line, and the widths of the answers that it ends with.
 pub(crate) type Row = (Line<'static>, Vec<usize>);
 
-pub(crate) fn rows(model: &Model, theme: &Theme, body: Rect, width: usize) -> Vec<Row> {
+pub(crate) fn rows(
+    cx: &Context,
+    lab: &LabState,
+    topic: Option<Topic>,
+    theme: &Theme,
+    body: Rect,
+    width: usize,
+) -> Vec<Row> {
     if body.width < MIN_BODY.0 || body.height < MIN_BODY.1 {
         return Vec::new();
     }
-    let (result, next) = predictions::shown(model);
-    let result = result.into_iter().flat_map(|result| result_lines(model, result, theme, width));
+    let (result, next) = predictions::shown(cx, lab, topic);
+    let result = result.into_iter().flat_map(|result| result_lines(cx, result, theme, width));
     let question = next.into_iter().flat_map(|next| question_rows(next, theme, width));
     result.map(|line| (line, Vec::new())).chain(question).collect()
 }

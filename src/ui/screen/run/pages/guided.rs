@@ -14,20 +14,19 @@ use crate::{
         state::{Link, NodeState},
         words::number,
     },
-    logic::record::{Detail, Entry, Record, guidance::Pause},
+    logic::record::{Detail, Record, guidance::Pause},
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{
-            Context, Destination, Dialog, Effect, Form, Overlay, Page, PageId, StepStatus,
-            breadcrumbs,
+            Context, Destination, Dialog, Effect, Form, HandOver, Overlay, Page, PageId,
+            StepStatus, breadcrumbs,
             form::{controls::Controls, focus::Focus},
         },
         kit::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
-        lab::predictions::{self, Topic},
         run::{
-            hand_over::{self, HandOver},
+            Pacing, hand_over,
             widgets::{
                 lesson, quorum,
                 step_panels::{manual_watch, start_waits},
@@ -81,7 +80,7 @@ impl GuidedChoice {
         }
     }
 
-    fn is_by_hand(&self) -> bool {
+    pub(crate) fn is_by_hand(&self) -> bool {
         matches!(self, Self::ByHand(_) | Self::BeginByHand(_))
     }
 
@@ -121,8 +120,8 @@ impl Guided {
         }
     }
 
-    fn selected(&self, cx: &Context) -> Option<GuidedChoice> {
-        let kind = self.focused(cx)?;
+    pub(crate) fn selected(&self, cx: &Context, pacing: &Pacing) -> Option<GuidedChoice> {
+        let kind = self.focused(cx, pacing)?;
         self.choices(cx).into_iter().find(|choice| discriminant(choice) == kind)
     }
 
@@ -177,13 +176,13 @@ impl Guided {
 
     /// Opens the commands of the step shown, or of the first step with commands. If the selected
     /// node has no tasks for that step yet, a probe makes the engine plan them.
-    pub(crate) fn show_commands(&self, cx: &mut Context) -> Vec<Effect> {
+    pub(crate) fn show_commands(&self, cx: &mut Context, pacing: &mut Pacing) -> Vec<Effect> {
         cx.open_overlay(Overlay::Script);
         if is_change(cx) || self.is_running(cx) {
             return Vec::new();
         }
 
-        let Some(step) = self.commands_step(cx) else { return Vec::new() };
+        let Some(step) = self.commands_step(cx, pacing) else { return Vec::new() };
         let Some(node) = cx.selected() else { return Vec::new() };
         if node.tasks.iter().any(|task| task.plan.id.step == step) {
             return Vec::new();
@@ -230,7 +229,7 @@ impl Guided {
                 let first = nodes.first().cloned();
                 let index = cx.run.nodes.iter().position(|n| Some(&n.plan.name) == first.as_ref());
                 cx.node = index.unwrap_or(cx.node);
-                HandOver::Until { nodes, step }.request(cx)
+                vec![Effect::HandOver(HandOver::Until { nodes, step })]
             }
             GuidedChoice::TryOn(node) => self.run_choice(cx, GuidedChoice::Run(vec![node])),
             GuidedChoice::ByHand(node) => vec![Effect::Open(Destination::ByHand { node, step })],
@@ -246,12 +245,12 @@ impl Guided {
                 }
                 Vec::from_iter(follow_student(cx))
             }
-            GuidedChoice::RunRemaining => HandOver::Rest.request(cx),
+            GuidedChoice::RunRemaining => vec![Effect::HandOver(HandOver::Rest)],
         }
     }
 
     /// The status line of a setup: the step's progress, or else what the selected choice does.
-    fn step_status(&self, cx: &Context) -> String {
+    fn step_status(&self, cx: &Context, pacing: &Pacing) -> String {
         let step = self.step(cx);
         let done = cx.run.nodes.iter().filter(|node| node.is_past(step)).count();
         let total = cx.run.nodes.len();
@@ -269,15 +268,15 @@ impl Guided {
             return if meaning.is_empty() || full.len() > 78 { status } else { full };
         }
 
-        let choice = self.selected(cx);
+        let choice = self.selected(cx, pacing);
         choice.map(|choice| view::hint(cx, step, &choice)).unwrap_or_default()
     }
 }
 
-impl Form for Guided {
+impl Form<Pacing> for Guided {
     type Id = Discriminant<GuidedChoice>;
 
-    fn controls(&self, cx: &Context) -> Controls<Self::Id> {
+    fn controls(&self, cx: &Context, _: &Pacing) -> Controls<Self::Id> {
         let mut controls = Controls::new().stepwise().picker(cx.run.nodes.len(), cx.node);
         for choice in self.choices(cx) {
             let label =
@@ -287,12 +286,11 @@ impl Form for Guided {
         controls
     }
 
-    fn activate(&mut self, cx: &mut Context, _: &Self::Id) -> Vec<Effect> {
-        let Some(choice) = self.selected(cx) else { return Vec::new() };
+    fn activate(&mut self, cx: &mut Context, pacing: &mut Pacing, _: &Self::Id) -> Vec<Effect> {
+        let Some(choice) = self.selected(cx, pacing) else { return Vec::new() };
         let is_first = self.choices(cx).first() == Some(&choice);
-        if is_first && predictions::is_required(cx, self.step(cx)) {
-            let notice = "Your course requires predictions. Press the number of your answer first.";
-            cx.notice = Some(notice.to_owned());
+        if is_first && let Some(reason) = cx.additions.hold {
+            cx.notice = Some(reason.to_owned());
             return Vec::new();
         }
 
@@ -305,10 +303,10 @@ impl Form for Guided {
     }
 }
 
-impl Page for Guided {
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+impl Page<Pacing> for Guided {
+    fn key_hints(&self, cx: &Context, pacing: &Pacing) -> Vec<KeyHint> {
         let choices = self.choices(cx);
-        let mut key_hints = navigation_hints(self.selected(cx).as_ref());
+        let mut key_hints = navigation_hints(self.selected(cx, pacing).as_ref());
 
         if self.undo_node(cx).is_some() {
             key_hints.push(KeyHint::new(&[Command::Undo], "undo"));
@@ -330,11 +328,6 @@ impl Page for Guided {
             key_hints.push(KeyHint::new(&[Command::Log], "log"));
         }
 
-        let offers_work_by_hand = cx.is_lab() && choices.iter().any(GuidedChoice::is_by_hand);
-        if offers_work_by_hand || cx.hides_commands() {
-            let label = if cx.hides_commands() { "show commands" } else { "hide commands" };
-            key_hints.push(KeyHint::new(&[Command::Hint], label));
-        }
         key_hints.push(KeyHint::new(
             &[Command::Quit],
             if hand_over::is_idle(cx) { "quit" } else { "stop" },
@@ -342,14 +335,14 @@ impl Page for Guided {
         key_hints
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        cx: &mut Context,
+        _: &mut Pacing,
+        command: Command,
+    ) -> Vec<Effect> {
         match command {
             Command::Shell => return self.shell(cx).into_iter().collect(),
-            Command::Hint => {
-                let choice = Detail::CommandsChosen { are_hidden: !cx.hides_commands() };
-                let entry = Entry::new(RunEvent::Unknown, choice);
-                return vec![Effect::Send(RunCommand::Record(vec![entry]))];
-            }
             Command::Undo => {
                 if let Some(node) = self.undo_node(cx) {
                     cx.node = node;
@@ -367,12 +360,12 @@ impl Page for Guided {
         Vec::new()
     }
 
-    fn enter_changes_machines(&self, cx: &Context) -> bool {
-        let choice = self.selected(cx);
+    fn enter_changes_machines(&self, cx: &Context, pacing: &Pacing) -> bool {
+        let choice = self.selected(cx, pacing);
         !matches!(choice, None | Some(GuidedChoice::Next(_)))
     }
 
-    fn status_line(&self, cx: &Context) -> String {
+    fn status_line(&self, cx: &Context, pacing: &Pacing) -> String {
         if cx.run.is_finishing_first {
             return "Finishing first: a stop here would leave members down. Ctrl-C stops now."
                 .to_owned();
@@ -382,15 +375,15 @@ impl Page for Guided {
         }
 
         if is_change(cx) {
-            return change::status_line(cx, self.selected(cx).as_ref());
+            return change::status_line(cx, self.selected(cx, pacing).as_ref());
         }
         if self.is_checking(cx) {
             return "Checking what is done already.".to_owned();
         }
-        self.step_status(cx)
+        self.step_status(cx, pacing)
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+    fn draw(&self, cx: &Context, _: &Pacing, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         if is_change(cx) {
             change::draw(cx, theme, parts.body, buf);
         } else {
@@ -398,41 +391,43 @@ impl Page for Guided {
         }
     }
 
-    fn fills_window(&self, _: &Context) -> bool {
+    fn fills_window(&self, _: &Context, _: &Pacing) -> bool {
         true
     }
 
-    fn shows_lesson(&self, cx: &Context) -> bool {
+    fn shows_lesson(&self, cx: &Context, _: &Pacing) -> bool {
         cx.run.changes.is_empty()
     }
 
-    fn commands_step(&self, cx: &Context) -> Option<Step> {
+    fn commands_step(&self, cx: &Context, _: &Pacing) -> Option<Step> {
         if is_change(cx) {
             return cx.run.guidance.part().map(|part| part.step);
         }
         Some(self.step(cx).max(Step::Certificates)).filter(|step| step.has_tasks())
     }
 
-    fn prediction_topic(&self, cx: &Context) -> Option<Topic> {
-        Some(Topic::Setup { step: self.step(cx), is_running: self.is_running(cx) })
-    }
-
-    fn sidebar_title(&self, _: &Context) -> String {
+    fn sidebar_title(&self, _: &Context, _: &Pacing) -> String {
         "More about this step".to_owned()
     }
 
-    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-        lesson::draw(cx, self.lesson(cx), theme, writer, false);
+    fn draw_sidebar(
+        &self,
+        cx: &Context,
+        pacing: &Pacing,
+        theme: &Theme,
+        writer: &mut RowWriter<'_>,
+    ) {
+        lesson::draw(cx, self.lesson(cx, pacing), theme, writer, false);
     }
 
-    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+    fn on_open(&mut self, cx: &mut Context, pacing: &mut Pacing) -> Vec<Effect> {
         *self = Self::default();
         let effects = if cx.run.guidance.pause().is_some() {
             Vec::new()
         } else if cx.run.went {
-            let pause = cx.pause_after_step();
-            let is_before_setup = cx.run.starts_over() && cx.run_until == Some(Step::Preflight);
-            self.step = if is_before_setup { cx.run_until } else { cx.step() };
+            let pause = pacing.pause_after_step(cx);
+            let is_before_setup = cx.run.starts_over() && pacing.run_until == Some(Step::Preflight);
+            self.step = if is_before_setup { pacing.run_until } else { cx.step() };
             pause
         } else if is_setup_begun(cx) {
             self.is_resuming = true;
@@ -447,12 +442,12 @@ impl Page for Guided {
         };
 
         // Guided mode waits after each step anyway, so there is no pause to end.
-        cx.run_until = None;
+        pacing.run_until = None;
         effects
     }
 
     /// Marks the step shown, even if it is done: the next one begins when the user says so.
-    fn breadcrumbs(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
+    fn breadcrumbs(&self, cx: &Context, _: &Pacing) -> Vec<(StepStatus, &'static str)> {
         if is_change(cx) {
             return breadcrumbs::for_run(cx);
         }
@@ -460,7 +455,7 @@ impl Page for Guided {
         breadcrumbs::for_steps(cx, resumed.max(Some(self.step(cx))))
     }
 
-    fn lesson(&self, cx: &Context) -> Option<Step> {
+    fn lesson(&self, cx: &Context, _: &Pacing) -> Option<Step> {
         Some(self.step(cx))
     }
 }
@@ -510,7 +505,7 @@ fn choices_before(cx: &Context, step: Step, pending: &[&NodeState]) -> Vec<Guide
 
     if cx.capabilities.shell && step != Step::Preflight {
         let node = cx.selected().unwrap_or(first);
-        let is_first = hand_over::is_required(cx, step) || !cx.lab_work().steps.is_empty();
+        let is_first = cx.requires_by_hand(step) || !cx.lab_work().steps.is_empty();
         let position = if is_first { 0 } else { choices.len() };
         choices.insert(position, GuidedChoice::ByHand(node.plan.name.clone()));
     }

@@ -14,6 +14,7 @@ use crate::{
             key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter,
             theme::Theme,
         },
+        run::Pacing,
     },
 };
 
@@ -49,16 +50,16 @@ impl Stage {
     }
 }
 
-impl Form for Keys {
+impl Form<Pacing> for Keys {
     type Id = Exit;
 
-    fn controls(&self, cx: &Context) -> Controls<Exit> {
+    fn controls(&self, cx: &Context, _: &Pacing) -> Controls<Exit> {
         let Some(label) = self.stage.action() else { return Controls::new() };
         let controls = Controls::new().button(Exit::Rerun, label);
         if cx.capabilities.back.is_some() { controls.back() } else { controls }
     }
 
-    fn activate(&mut self, _: &mut Context, exit: &Exit) -> Vec<Effect> {
+    fn activate(&mut self, _: &mut Context, _: &mut Pacing, exit: &Exit) -> Vec<Effect> {
         vec![Effect::Exit(*exit)]
     }
 
@@ -67,8 +68,8 @@ impl Form for Keys {
     }
 }
 
-impl Page for Keys {
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+impl Page<Pacing> for Keys {
+    fn key_hints(&self, cx: &Context, _: &Pacing) -> Vec<KeyHint> {
         let quit = KeyHint::new(&[Command::Quit], "quit");
         let Some(action) = self.stage.action() else { return vec![quit] };
 
@@ -80,7 +81,7 @@ impl Page for Keys {
         hints
     }
 
-    fn status_line(&self, _: &Context) -> String {
+    fn status_line(&self, _: &Context, _: &Pacing) -> String {
         match self.stage {
             Stage::Offer => "Press Enter to copy the keys from the nodes. No node changes.",
             Stage::Copying => "Logging in to the nodes.",
@@ -92,14 +93,14 @@ impl Page for Keys {
         .to_owned()
     }
 
-    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(&mut self, _: &mut Context, _: &mut Pacing, command: Command) -> Vec<Effect> {
         vec![Effect::Exit(match command {
             Command::Back => Exit::Back,
             _ => Exit::Quit,
         })]
     }
 
-    fn draw(&self, _: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+    fn draw(&self, _: &Context, _: &Pacing, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         let mut writer =
             Panel::new("This computer lacks a key").active(true).draw(theme, parts.body, buf);
         for sentence in &self.missing {
@@ -117,17 +118,17 @@ impl Page for Keys {
         }
     }
 
-    fn sidebar_title(&self, _: &Context) -> String {
+    fn sidebar_title(&self, _: &Context, _: &Pacing) -> String {
         "Why is it missing?".to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+    fn draw_sidebar(&self, _: &Context, _: &Pacing, _: &Theme, writer: &mut RowWriter<'_>) {
         let text = "Private keys stay out of git. So a clone has none, and after a renewal, a pull \
                     brings only the new certificates. An old key is kept under a dated name.";
         sidebar::paragraphs(writer, &[text.to_owned()]);
     }
 
-    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+    fn breadcrumbs(&self, _: &Context, _: &Pacing) -> Vec<(StepStatus, &'static str)> {
         Vec::new()
     }
 }

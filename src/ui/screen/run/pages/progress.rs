@@ -19,26 +19,28 @@ use crate::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, text,
             theme::Theme,
         },
-        run::widgets::{lesson, progress, step_words},
+        run::{
+            Pacing,
+            widgets::{lesson, progress, step_words},
+        },
     },
 };
 
 const CHECKING: &str = "Checking every machine. Nothing is changed.";
 
-/// The Run page. Its state is in [`Context::run`].
 #[derive(Debug, Default)]
 pub struct Run {
     focus: Focus<Infallible>,
 }
 
-impl Form for Run {
+impl Form<Pacing> for Run {
     type Id = Infallible;
 
-    fn controls(&self, cx: &Context) -> Controls<Infallible> {
+    fn controls(&self, cx: &Context, _: &Pacing) -> Controls<Infallible> {
         Controls::new().picker(cx.run.nodes.len(), cx.node)
     }
 
-    fn activate(&mut self, _: &mut Context, id: &Infallible) -> Vec<Effect> {
+    fn activate(&mut self, _: &mut Context, _: &mut Pacing, id: &Infallible) -> Vec<Effect> {
         match *id {}
     }
 
@@ -47,8 +49,8 @@ impl Form for Run {
     }
 }
 
-impl Page for Run {
-    fn status_line(&self, cx: &Context) -> String {
+impl Page<Pacing> for Run {
+    fn status_line(&self, cx: &Context, pacing: &Pacing) -> String {
         if cx.run.started.is_none() {
             return CHECKING.to_owned();
         }
@@ -75,10 +77,10 @@ impl Page for Run {
             );
         }
 
-        if is_paused(cx) && !cx.run.changes.is_empty() {
+        if is_paused(cx, pacing) && !cx.run.changes.is_empty() {
             return "Paused: the next step does not begin. p continues.".to_owned();
         }
-        if let Some(last_step) = cx.run_until {
+        if let Some(last_step) = pacing.run_until {
             return format!("Paused: every node stops after {}. p continues.", last_step.title());
         }
 
@@ -89,7 +91,7 @@ impl Page for Run {
         step_words::hint(cx, step).to_owned()
     }
 
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+    fn key_hints(&self, cx: &Context, pacing: &Pacing) -> Vec<KeyHint> {
         let mut key_hints = vec![
             KeyHint::arrows_up_down("node"),
             KeyHint::new(&[Command::Log], "log"),
@@ -107,8 +109,10 @@ impl Page for Run {
         key_hints.push(KeyHint::new(&[Command::Enter], "").with_help(&["log"]));
         if cx.run.went && cx.running() {
             key_hints.push(KeyHint::new(&[Command::Guided], ""));
-            key_hints
-                .push(KeyHint::new(&[Command::Pause], if is_paused(cx) { "continue" } else { "" }));
+            key_hints.push(KeyHint::new(
+                &[Command::Pause],
+                if is_paused(cx, pacing) { "continue" } else { "" },
+            ));
         }
         if cx.capabilities.shell {
             key_hints.push(KeyHint::new(&[Command::Shell], ""));
@@ -116,7 +120,12 @@ impl Page for Run {
         key_hints
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        cx: &mut Context,
+        pacing: &mut Pacing,
+        command: Command,
+    ) -> Vec<Effect> {
         match command {
             Command::Back if can_go_back(cx) => {
                 return vec![
@@ -128,7 +137,7 @@ impl Page for Run {
                 cx.is_node_picked = false;
                 cx.select_busy_node();
             }
-            Command::Pause => return toggle_pause(cx),
+            Command::Pause => return toggle_pause(cx, pacing),
             Command::Shell => return vec![Effect::Open(Destination::Shell)],
             Command::Guided => return vec![Effect::Open(Destination::Page(PageId::Guided))],
             Command::Quit | Command::Interrupt => cx.dialogs.push_front(Dialog::stop()),
@@ -137,7 +146,7 @@ impl Page for Run {
         Vec::new()
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+    fn draw(&self, cx: &Context, _: &Pacing, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         if cx.run.started.is_none() {
             return;
         }
@@ -149,19 +158,25 @@ impl Page for Run {
         }
     }
 
-    fn fills_window(&self, _: &Context) -> bool {
+    fn fills_window(&self, _: &Context, _: &Pacing) -> bool {
         true
     }
 
-    fn sidebar_title(&self, cx: &Context) -> String {
+    fn sidebar_title(&self, cx: &Context, _: &Pacing) -> String {
         shown_step(cx).map_or("Done", Step::title).to_owned()
     }
 
-    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-        lesson::draw(cx, self.lesson(cx), theme, writer, true);
+    fn draw_sidebar(
+        &self,
+        cx: &Context,
+        pacing: &Pacing,
+        theme: &Theme,
+        writer: &mut RowWriter<'_>,
+    ) {
+        lesson::draw(cx, self.lesson(cx, pacing), theme, writer, true);
     }
 
-    fn lesson(&self, cx: &Context) -> Option<Step> {
+    fn lesson(&self, cx: &Context, _: &Pacing) -> Option<Step> {
         Some(shown_step(cx).unwrap_or(Step::Verify))
     }
 }
@@ -197,14 +212,14 @@ fn shown_step(cx: &Context) -> Option<Step> {
 
 /// Whether the user has paused the run, or it waits at a pause of guided mode. The second happens
 /// on this page after a guided change is retried.
-fn is_paused(cx: &Context) -> bool {
-    cx.run_until.is_some() || (cx.run.went && cx.run.guidance.pause().is_some())
+fn is_paused(cx: &Context, pacing: &Pacing) -> bool {
+    pacing.run_until.is_some() || (cx.run.went && cx.run.guidance.pause().is_some())
 }
 
-fn toggle_pause(cx: &mut Context) -> Vec<Effect> {
-    if is_paused(cx) {
-        cx.run_until = None;
+fn toggle_pause(cx: &mut Context, pacing: &mut Pacing) -> Vec<Effect> {
+    if is_paused(cx, pacing) {
+        pacing.run_until = None;
         return vec![Effect::Send(RunCommand::Go)];
     }
-    cx.pause_after_step()
+    pacing.pause_after_step(cx)
 }

@@ -18,8 +18,8 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{
-            BottomPane, Context, Destination, Dialog, DialogKind, Effect, Exit, Form, JobError,
-            Overlay, Page, PageId, Question, RunMode,
+            BottomPane, Context, Destination, Dialog, DialogKind, Effect, Exit, Form, HandOver,
+            JobError, Overlay, Page, PageId, Question, RunMode,
             dialog::choice::Choice,
             form::{controls::Controls, focus::Focus},
             sidebar,
@@ -28,7 +28,7 @@ use crate::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
         model::job::{Artifact, Job},
-        run::{hand_over::HandOver, problems::replaceable_node, widgets::diffs},
+        run::{Pacing, problems::replaceable_node, widgets::diffs},
     },
 };
 
@@ -88,7 +88,7 @@ impl Review {
 
     /// The available choices, in display order.
     pub fn actions(&self, cx: &Context) -> Vec<ReviewAction> {
-        if cx.request.operation.snapshot().is_some() {
+        if cx.inputs.request.operation.snapshot().is_some() {
             return vec![ReviewAction::RunAll, ReviewAction::Guided, ReviewAction::Cancel];
         }
 
@@ -119,8 +119,7 @@ impl Review {
     /// reset of real machines, Cancel is preselected.
     fn default_action(cx: &Context) -> ReviewAction {
         let is_reset = cx.run.has_intent(Intent::Reset);
-        let is_lesson =
-            cx.live.fault().is_some_and(|fault| fault.exercise.guided_repair().is_some());
+        let is_lesson = cx.planned_fault().is_some_and(|fault| fault.is_guided);
         let is_existing = cx.run.was_running && cx.run.has_existing_cluster();
         let is_lab_setup = cx.is_lab() && !is_existing && !cx.run.is_restore();
 
@@ -137,12 +136,12 @@ impl Review {
         }
     }
 
-    fn selected(&self, cx: &Context) -> ReviewAction {
-        self.focused(cx).unwrap_or(ReviewAction::Cancel)
+    pub(crate) fn selected(&self, cx: &Context, pacing: &Pacing) -> ReviewAction {
+        self.focused(cx, pacing).unwrap_or(ReviewAction::Cancel)
     }
 
-    fn enter_label(&self, cx: &Context) -> &'static str {
-        match self.selected(cx) {
+    fn enter_label(&self, cx: &Context, pacing: &Pacing) -> &'static str {
+        match self.selected(cx, pacing) {
             ReviewAction::Cancel if cx.capabilities.back.is_some() => "back",
             ReviewAction::Cancel => "leave",
             ReviewAction::Save => "save",
@@ -173,16 +172,16 @@ impl Review {
     }
 }
 
-impl Form for Review {
+impl Form<Pacing> for Review {
     type Id = ReviewAction;
 
-    fn controls(&self, cx: &Context) -> Controls<ReviewAction> {
+    fn controls(&self, cx: &Context, pacing: &Pacing) -> Controls<ReviewAction> {
         let mut controls = Controls::new().initial(Self::default_action(cx));
         for action in self.actions(cx) {
             controls = controls.button(action, action.title(cx));
         }
         // Only the diff below the page shows which node is selected.
-        if self.bottom_pane(cx).is_some() {
+        if self.bottom_pane(cx, pacing).is_some() {
             controls.picker(cx.run.nodes.len(), cx.node)
         } else {
             controls
@@ -193,19 +192,19 @@ impl Form for Review {
         &self.focus
     }
 
-    fn activate(&mut self, cx: &mut Context, action: &ReviewAction) -> Vec<Effect> {
+    fn activate(&mut self, cx: &mut Context, _: &mut Pacing, action: &ReviewAction) -> Vec<Effect> {
         run_action(*action, cx)
     }
 }
 
-impl Page for Review {
-    fn question(&self, cx: &Context) -> Option<Question> {
+impl Page<Pacing> for Review {
+    fn question(&self, cx: &Context, _: &Pacing) -> Option<Question> {
         setup::is_first(cx).then(|| Question::new(setup::headline(cx)))
     }
 
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+    fn key_hints(&self, cx: &Context, pacing: &Pacing) -> Vec<KeyHint> {
         let mut key_hints = vec![
-            KeyHint::new(&[Command::Enter], self.enter_label(cx)),
+            KeyHint::new(&[Command::Enter], self.enter_label(cx, pacing)),
             KeyHint::new(&[Command::Left, Command::Right], "choose"),
             KeyHint::new(&[Command::Table], "table"),
             KeyHint::new(&[Command::Why], "why"),
@@ -226,7 +225,12 @@ impl Page for Review {
         key_hints
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        cx: &mut Context,
+        _: &mut Pacing,
+        command: Command,
+    ) -> Vec<Effect> {
         match command {
             Command::Diffs => self.expanded = true,
             Command::Script if has_scripts(cx) => {
@@ -240,8 +244,12 @@ impl Page for Review {
         Vec::new()
     }
 
-    fn status_line(&self, cx: &Context) -> String {
-        match self.selected(cx) {
+    fn status_line(&self, cx: &Context, pacing: &Pacing) -> String {
+        if let Some(hint) = cx.additions.hint {
+            return hint.to_owned();
+        }
+
+        match self.selected(cx, pacing) {
             ReviewAction::Cancel if cx.is_from_cluster_page() => {
                 "Enter returns to the cluster, and leaves the files as they were.".to_owned()
             }
@@ -251,9 +259,6 @@ impl Page for Review {
             ReviewAction::Cancel => "Nothing has been changed. Enter quits.".to_owned(),
             ReviewAction::Save => {
                 "Enter saves the plan to a file and quits. Nothing has been changed.".to_owned()
-            }
-            ReviewAction::RunAll if cx.mode == RunMode::Live && skips_required_work(cx) => {
-                "This skips steps that the lab requires by hand. quorate asks once more.".to_owned()
             }
             ReviewAction::RunAll if cx.mode == RunMode::Live || cx.run.is_restore() => {
                 "quorate asks once more before it changes anything.".to_owned()
@@ -273,24 +278,30 @@ impl Page for Review {
         }
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+    fn draw(&self, cx: &Context, _: &Pacing, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn sidebar_title(&self, cx: &Context) -> String {
+    fn sidebar_title(&self, cx: &Context, _: &Pacing) -> String {
         if setup::is_first(cx) { "Why" } else { "About this plan" }.to_owned()
     }
 
-    fn has_picture(&self, cx: &Context) -> bool {
+    fn has_picture(&self, cx: &Context, _: &Pacing) -> bool {
         cx.is_lab()
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        sidebar::paragraphs(writer, &why::paragraphs(self, cx));
+    fn draw_sidebar(&self, cx: &Context, pacing: &Pacing, _: &Theme, writer: &mut RowWriter<'_>) {
+        sidebar::paragraphs(writer, &why::paragraphs(self, cx, pacing));
     }
 
-    fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
-        if choice == Choice::StartRun && self.selected(cx) == ReviewAction::Guided {
+    fn on_answer(
+        &mut self,
+        cx: &mut Context,
+        pacing: &mut Pacing,
+        _: DialogKind,
+        choice: Choice,
+    ) -> Vec<Effect> {
+        if choice == Choice::StartRun && self.selected(cx, pacing) == ReviewAction::Guided {
             return start_guided(cx);
         }
         if choice == Choice::StartRun {
@@ -300,13 +311,13 @@ impl Page for Review {
         Vec::new()
     }
 
-    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
+    fn on_open(&mut self, _: &mut Context, _: &mut Pacing) -> Vec<Effect> {
         self.expanded = false;
         self.focus.reset();
         Vec::new()
     }
 
-    fn bottom_pane(&self, cx: &Context) -> Option<BottomPane> {
+    fn bottom_pane(&self, cx: &Context, _: &Pacing) -> Option<BottomPane> {
         let mut settings = cx.run.files.iter().filter(|file| file.path == layout::ENV_FILE);
         let has_diff = settings.any(|file| file.counts() != (0, 0));
         (has_diff && !self.is_short(cx) && !setup::is_first(cx)).then_some(diffs::draw_settings)
@@ -324,17 +335,15 @@ fn run_action(action: ReviewAction, cx: &mut Context) -> Vec<Effect> {
         ReviewAction::Cancel => cancel(cx),
         ReviewAction::Save => save(cx),
         ReviewAction::Replace => match replaceable_node(cx) {
-            Some(node) => cx.start(Operation::Replace(node)),
+            Some(node) => Effect::start(Operation::Replace(node)),
             None => Vec::new(),
         },
         ReviewAction::RunAll | ReviewAction::Guided if name_confirmation(cx).is_some() => {
             cx.dialogs.extend(name_confirmation(cx));
             Vec::new()
         }
-        ReviewAction::RunAll | ReviewAction::Verify
-            if work_so_far(cx).is_some() && skips_required_work(cx) =>
-        {
-            HandOver::Rest.request(cx)
+        ReviewAction::RunAll | ReviewAction::Verify if cx.additions.confirms_run => {
+            vec![Effect::HandOver(HandOver::Rest)]
         }
         // Guided mode asks too, because Enter runs its steps. Practice machines are disposable.
         ReviewAction::RunAll | ReviewAction::Guided
@@ -350,17 +359,6 @@ fn run_action(action: ReviewAction, cx: &mut Context) -> Vec<Effect> {
         ReviewAction::RunAll | ReviewAction::Verify => start_run(),
         ReviewAction::Guided => vec![Effect::Open(Destination::Page(PageId::Guided))],
     }
-}
-
-/// What a student has done in earlier visits, if this plan continues their setup.
-fn work_so_far(cx: &Context) -> Option<String> {
-    let work = cx.lab_work();
-    let is_finished = work.finished.iter().any(|(_, step)| *step == Step::Verify);
-    work.summary().filter(|_| cx.is_lab() && !is_finished && !cx.run.starts_over())
-}
-
-fn skips_required_work(cx: &Context) -> bool {
-    cx.is_lab() && cx.run.has_intent(Intent::Up) && !HandOver::Rest.skipped_steps(cx).is_empty()
 }
 
 /// The dialog that asks for the cluster's name, if the plan discards data or locks clients out.
@@ -412,4 +410,11 @@ fn warning_texts<'a>(warnings: impl IntoIterator<Item = &'a Finding>) -> Vec<Str
         warnings.into_iter().partition(|f| has_tag(&f.id, Tag::Cost));
     let costs = costs.into_iter().map(|cost| format!("{} {}", cost.says, cost.remedy));
     costs.chain(others.into_iter().map(|f| f.says.clone())).collect()
+}
+
+/// What a student has done in earlier visits, if this plan continues their setup.
+pub(crate) fn work_so_far(cx: &Context) -> Option<String> {
+    let work = cx.lab_work();
+    let is_finished = work.finished.iter().any(|(_, step)| *step == Step::Verify);
+    work.summary().filter(|_| cx.is_lab() && !is_finished && !cx.run.starts_over())
 }

@@ -16,6 +16,7 @@ use crate::ui::screen::{
         row_writer::RowWriter,
         theme::Theme,
     },
+    run::Pacing,
 };
 
 #[derive(Debug, Default)]
@@ -29,14 +30,14 @@ pub struct Unreadable {
     pub focus: Focus<Exit>,
 }
 
-impl Form for Unreadable {
+impl Form<Pacing> for Unreadable {
     type Id = Exit;
 
-    fn controls(&self, _: &Context) -> Controls<Exit> {
+    fn controls(&self, _: &Context, _: &Pacing) -> Controls<Exit> {
         Controls::new().button(Exit::Rerun, "Read again").key_button("Quit", Command::Quit)
     }
 
-    fn activate(&mut self, _: &mut Context, exit: &Exit) -> Vec<Effect> {
+    fn activate(&mut self, _: &mut Context, _: &mut Pacing, exit: &Exit) -> Vec<Effect> {
         vec![Effect::Exit(*exit)]
     }
 
@@ -45,20 +46,20 @@ impl Form for Unreadable {
     }
 }
 
-impl Page for Unreadable {
-    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+impl Page<Pacing> for Unreadable {
+    fn key_hints(&self, _: &Context, _: &Pacing) -> Vec<KeyHint> {
         vec![KeyHint::new(&[Command::Enter], "read again"), KeyHint::new(&[Command::Quit], "quit")]
     }
 
-    fn status_line(&self, _: &Context) -> String {
+    fn status_line(&self, _: &Context, _: &Pacing) -> String {
         "Correct the file, then press Enter.".to_owned()
     }
 
-    fn handle_command(&mut self, _: &mut Context, _: Command) -> Vec<Effect> {
+    fn handle_command(&mut self, _: &mut Context, _: &mut Pacing, _: Command) -> Vec<Effect> {
         vec![Effect::Exit(Exit::Quit)]
     }
 
-    fn draw(&self, _: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+    fn draw(&self, _: &Context, _: &Pacing, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         let mut writer = RowWriter::new(parts.body, buf);
         let panel = Panel::new("A file has changed, and cannot be used").emphasis(Emphasis::Failed);
         let write = |writer: &mut RowWriter<'_>| writer.message(theme.error(), &self.error);
@@ -69,17 +70,17 @@ impl Page for Unreadable {
         }
     }
 
-    fn sidebar_title(&self, _: &Context) -> String {
+    fn sidebar_title(&self, _: &Context, _: &Pacing) -> String {
         "Why now?".to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+    fn draw_sidebar(&self, _: &Context, _: &Pacing, _: &Theme, writer: &mut RowWriter<'_>) {
         let text =
             "quorate reads the cluster file and the certificates again for every plan and check.";
         sidebar::paragraphs(writer, &[text.to_owned()]);
     }
 
-    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+    fn breadcrumbs(&self, _: &Context, _: &Pacing) -> Vec<(StepStatus, &'static str)> {
         Vec::new()
     }
 }

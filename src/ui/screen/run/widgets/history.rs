@@ -8,7 +8,6 @@ use crate::{
     base::units,
     logic::run_view::{cluster::MemberState, history::Moment},
     ui::screen::{
-        cluster::live::journal,
         frame::{Context, names},
         kit::{
             panel::{FRAME_ROWS, Panel},
@@ -30,13 +29,15 @@ enum Mark {
     Down,
 }
 
-pub(crate) fn journal_hint(cx: &Context) -> Option<&'static str> {
-    journal::is_available(cx).then_some("l shows etcd's own log")
-}
-
 /// Draws the latest events, the newest last.
-pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let summary = journal_hint(cx).unwrap_or_default();
+pub(crate) fn draw(
+    cx: &Context,
+    theme: &Theme,
+    hint: Option<&'static str>,
+    area: Rect,
+    buf: &mut Buffer,
+) {
+    let summary = hint.unwrap_or_default();
     let mut writer = Panel::new("What happened").summary(summary).draw(theme, area, buf);
     if writer.rows_left() == 0 {
         return;

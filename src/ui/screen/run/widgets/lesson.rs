@@ -4,19 +4,19 @@ use itertools::Itertools;
 use ratatui::text::{Line, Span};
 
 use crate::{
+    cluster::MemberName,
     event::Step,
     logic::{
         steps::OperationKind,
         training::{
             change_lesson::{change_lesson, tls_move_lesson},
-            exercise::Repair,
+            exercise::{Placeholders, Repair},
             lesson::{Block, FileTable, Lesson, backups, lesson_covering_change, lesson_for},
         },
     },
     ui::screen::{
         frame::{Context, Overlay, prose},
         kit::{row_writer::RowWriter, theme::Theme},
-        lab::{exercise, repair_shell},
     },
 };
 
@@ -38,7 +38,7 @@ pub(crate) fn of(cx: &Context, step: Step) -> Lesson<'static> {
 /// steps as a setup. The setup's lessons would give the wrong reasons there, so both have their
 /// own.
 pub(crate) fn current(cx: &Context, step: Step) -> Lesson<'static> {
-    let lesson = match repair_shell::guided_repair(cx) {
+    let lesson = match cx.additions.repair_lesson {
         Some(Repair::Up) => Some(of(cx, Step::Members)),
         Some(Repair::Restore) => Some(backups()),
         None if step == Step::Verify => None,
@@ -94,8 +94,7 @@ pub(crate) fn adapt_to_user(cx: &Context, mut lesson: Lesson<'static>) -> Lesson
     lesson
 }
 
-/// Draws the lesson that the user picked, or else the one for `step`. `all` adds the sections that
-/// the guided page already shows.
+/// Draws the lesson for `step`. `all` adds the sections that the guided page already shows.
 pub(crate) fn draw(
     cx: &Context,
     step: Option<Step>,
@@ -104,11 +103,7 @@ pub(crate) fn draw(
     all: bool,
 ) {
     let all = all || cx.overlay == Some(Overlay::Why);
-    let lesson = match cx.lesson {
-        Some(picked) => of(cx, picked),
-        None => current(cx, step.unwrap_or(Step::Verify)),
-    };
-    sections(cx, &lesson, theme, writer, all);
+    sections(cx, &current(cx, step.unwrap_or(Step::Verify)), theme, writer, all);
 }
 
 /// Draws a lesson's sections. Without `all`, only its background and exercises.
@@ -151,7 +146,7 @@ fn draw_section(
     }
 
     let fill = |text: &str| match cx.selected() {
-        Some(node) => exercise::fill(cx, &node.plan.name, text),
+        Some(node) => fill_in(cx, &node.plan.name, text),
         None => text.to_owned(),
     };
     for block in blocks {
@@ -210,4 +205,11 @@ pub(crate) fn first_sentences(
     let ends = text.match_indices(". ").map(|(index, _)| index + 1).chain([text.len()]);
     let wrap = |end| Some(prose::lines(&Block::Text(text.get(..end)?), theme, cells));
     ends.filter_map(wrap).take_while(|lines| lines.len() <= max_rows).last().unwrap_or_default()
+}
+
+/// Fills in the names and addresses for a shell on `node`.
+pub(crate) fn fill_in(cx: &Context, node: &MemberName, text: &str) -> String {
+    let members: Vec<_> =
+        cx.run.nodes.iter().map(|member| (&member.plan.name, member.plan.address)).collect();
+    Placeholders::new(node, &members, cx.version()).fill(text)
 }

@@ -2,16 +2,16 @@
 
 use super::activity;
 use crate::ui::screen::{
-    cluster::live,
     frame::{Context, Overlay},
     kit::{panel::Panel, row_writer::RowWriter, scroll::Scroll, text, theme::Theme},
+    run::polls,
 };
 
 /// Draws the tail of the selected node's log, which is scrollable as an overlay.
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = cx.selected() else { return };
     // For a member that is down, etcd's own log is more useful than quorate's.
-    let etcd_log = live::etcd_log(cx, node.plan.name.as_str());
+    let etcd_log = polls::etcd_log(cx, node.plan.name.as_str());
     let log: Vec<&String> =
         if etcd_log.is_empty() { node.log.iter().collect() } else { etcd_log.iter().collect() };
     let is_overlay = cx.overlay == Some(Overlay::Log);

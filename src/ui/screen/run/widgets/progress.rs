@@ -74,7 +74,7 @@ pub(crate) fn draw_setup(
 ) {
     let is_roomy = area.width >= MIN_ROOMY_WIDTH && area.height >= MIN_ROOMY_HEIGHT;
     let has_table = is_tall(area) && cx.earlier_cluster().is_some();
-    let table_rows = if has_table { member_table::live::height(cx) } else { 0 };
+    let table_rows = if has_table { member_table::height(cx) } else { 0 };
     let below_headline = draw_headline(cx, theme, step, area, buf);
     let (page, _) = split_bottom(below_headline, is_roomy.into());
 
@@ -87,7 +87,7 @@ pub(crate) fn draw_setup(
     step_panels::draw(cx, theme, focus, panels, buf);
 
     let (table, rest) = split_top(rest.inner(Margin::new(1, 0)), table_rows);
-    member_table::live::draw(cx, theme, None, table, buf);
+    member_table::draw(cx, None, theme, None, table, buf);
 
     let shows_picture = has_picture(cx, step) || (is_roomy && step != Step::Preflight);
     let picture_width = if shows_picture { step_panels::last_two_width(cx, panels) } else { 0 };
@@ -134,7 +134,7 @@ pub(crate) fn draw_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, 
 /// The changes and their reason beside the picture, the member table, and the selected node.
 fn draw_tall_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
     let side = side_width(area.width);
-    let table_rows = member_table::live::height(cx);
+    let table_rows = member_table::height(cx);
     let list_rows = change_list::rows(cx, theme, area.width - side);
     let top_rows = (list_rows + SHORT_LESSON_ROWS).max(cluster_panel::rows(side));
     let max_rows = area.height.saturating_sub(table_rows + MIN_ACTIVITY_ROWS + 3);
@@ -148,10 +148,10 @@ fn draw_tall_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &
     cluster_panel::draw(cx, theme, picture, buf);
 
     let (table, rest) = split_top(rest, table_rows);
-    member_table::live::draw(cx, theme, None, table, buf);
+    member_table::draw(cx, None, theme, None, table, buf);
 
     let (node, changes) = split_right(rest, side);
-    history::draw(cx, theme, changes, buf);
+    history::draw(cx, theme, None, changes, buf);
     activity::draw(cx, theme, node, buf);
 }
 

@@ -3,48 +3,42 @@
 use ratatui::text::{Line, Span};
 
 use crate::{
-    event::{TaskPlan, state::TaskState},
+    event::{Step, TaskPlan, state::TaskState},
     ui::screen::{
-        frame::PageId,
+        frame::{Context, PageId},
         kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
-        model::Model,
     },
 };
 
 /// The tasks of the selected node, in order: the check, and the commands that run if it fails.
-pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
-    let Some(node) = model.selected() else { return };
+/// With a `step`, only its tasks are shown.
+pub(crate) fn draw(cx: &Context, step: Option<Step>, theme: &Theme, mut writer: RowWriter<'_>) {
+    let Some(node) = cx.selected() else { return };
     let panel = Panel::new(node.plan.name.as_str()).subtitle("commands").active(true);
     let mut writer = panel.fill(theme, &mut writer, 0);
 
-    if model.page == PageId::Review && !model.run.setup_scripts.is_empty() {
-        model.scroll.draw(&mut writer, |writer| {
-            for (_, task) in model.run.setup_scripts.iter().filter(|(on, _)| *on == node.plan.name)
-            {
+    if cx.page == PageId::Review && !cx.run.setup_scripts.is_empty() {
+        cx.scroll.draw(&mut writer, |writer| {
+            for (_, task) in cx.run.setup_scripts.iter().filter(|(on, _)| *on == node.plan.name) {
                 write_scripts(task, theme, writer);
             }
         });
         return writer.overflow_hint(theme.more("PgDn"));
     }
 
-    // Step by step, only the commands of the current step matter.
-    let step = model.current_page().commands_step(model);
-    let is_shown = |task: &&TaskState| {
-        step.is_none_or(|step| model.run.is_planned(&node.plan.name, step, task))
-    };
+    let is_shown =
+        |task: &&TaskState| step.is_none_or(|step| cx.run.is_planned(&node.plan.name, step, task));
     let tasks: Vec<_> = node.tasks.iter().filter(is_shown).collect();
 
-    if model.page == PageId::Run
-        && let Some(current) = model.run.activities.of(&node.plan.name)
+    if cx.page == PageId::Run
+        && let Some(current) = cx.run.activities.of(&node.plan.name)
     {
         let earlier = tasks.iter().copied().take_while(|task| task.plan.id != current.task);
         let width = writer.width();
-        model
-            .scroll
-            .open_at(|| writer.measure(width, |writer| write_tasks(earlier, theme, writer)));
+        cx.scroll.open_at(|| writer.measure(width, |writer| write_tasks(earlier, theme, writer)));
     }
 
-    model.scroll.draw(&mut writer, |writer| write_tasks(tasks.iter().copied(), theme, writer));
+    cx.scroll.draw(&mut writer, |writer| write_tasks(tasks.iter().copied(), theme, writer));
     if tasks.is_empty() {
         writer.line("No commands yet.");
     }

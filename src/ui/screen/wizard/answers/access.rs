@@ -17,7 +17,10 @@ use self::{keys::HostKeyState, pasted_keys::PastedKey, secrets::Secrets};
 use super::nodes;
 use crate::{
     cluster::Address,
-    ui::screen::frame::{Context, Destination, Effect, PageId, RunMode},
+    ui::screen::{
+        frame::{Context, Destination, Effect, PageId, RunMode},
+        wizard::Answers,
+    },
 };
 
 #[derive(Clone, Debug, Default)]
@@ -51,57 +54,57 @@ pub(crate) fn is_open(cx: &Context) -> bool {
 }
 
 /// Whether any login needs something from the user.
-pub fn has_prompts(cx: &Context) -> bool {
-    let is_asking = cx.answers.access.secrets.has_prompts();
-    cx.mode == RunMode::Live && (is_asking || rows(cx).iter().any(Row::is_refused))
+pub fn has_prompts(cx: &Context, answers: &Answers) -> bool {
+    let is_asking = answers.access.secrets.has_prompts();
+    cx.mode == RunMode::Live && (is_asking || rows(answers).iter().any(Row::is_refused))
 }
 
 /// Whether a login needs the user, or still may. An unreachable machine does not count, because
 /// nothing in this step can help it.
-pub(crate) fn is_unfinished(cx: &Context) -> bool {
-    cx.mode == RunMode::Live && rows(cx).iter().any(|row| row.is_refused() || row.is_pending())
+pub(crate) fn is_unfinished(cx: &Context, answers: &Answers) -> bool {
+    cx.mode == RunMode::Live && rows(answers).iter().any(|row| row.is_refused() || row.is_pending())
 }
 
 /// Opens the first page with something to ask.
-pub(crate) fn open(cx: &mut Context) -> Vec<Effect> {
-    let mut effects = enter(cx);
-    effects.extend(open_next_page(cx));
+pub(crate) fn open(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    let mut effects = enter(answers);
+    effects.extend(open_next_page(cx, answers));
     effects
 }
 
 /// Opens the login page from the step after it.
-pub(crate) fn reopen(cx: &mut Context) -> Vec<Effect> {
-    cx.answers.access.phase = Phase::Editing;
-    let mut effects = enter(cx);
+pub(crate) fn reopen(answers: &mut Answers) -> Vec<Effect> {
+    answers.access.phase = Phase::Editing;
+    let mut effects = enter(answers);
     effects.push(Effect::Open(Destination::Page(PageId::Access)));
     effects
 }
 
 /// Retries the refused logins, now that the user can answer their prompts.
-fn enter(cx: &mut Context) -> Vec<Effect> {
-    keys::forget_removed_machines(cx);
+fn enter(answers: &mut Answers) -> Vec<Effect> {
+    keys::forget_removed_machines(answers);
     let mut effects = vec![Effect::AcceptPrompts(true)];
-    effects.extend(retry_refused(cx));
+    effects.extend(retry_refused(answers));
     effects
 }
 
 /// Opens the host keys, the login or the next step: the first with something to ask.
-pub(crate) fn open_next_page(cx: &mut Context) -> Vec<Effect> {
-    if !is_unfinished(cx) {
-        return leave(cx, Destination::Next);
+pub(crate) fn open_next_page(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    if !is_unfinished(cx, answers) {
+        return leave(answers, Destination::Next);
     }
 
-    let access = &mut cx.answers.access;
+    let access = &mut answers.access;
     if access.phase == Phase::Editing {
         access.phase = Phase::Untouched;
     }
-    let page = if keys::untrusted(cx).is_empty() { PageId::Access } else { PageId::HostKeys };
+    let page = if keys::untrusted(answers).is_empty() { PageId::Access } else { PageId::HostKeys };
     vec![Effect::Open(Destination::Page(page))]
 }
 
 /// Leaves the step. Logins that are waiting continue without an answer.
-pub(crate) fn leave(cx: &mut Context, destination: Destination) -> Vec<Effect> {
-    let access = &mut cx.answers.access;
+pub(crate) fn leave(answers: &mut Answers, destination: Destination) -> Vec<Effect> {
+    let access = &mut answers.access;
     access.attempted.clear();
     access.phase = Phase::Editing;
     vec![drop_prompts(access), Effect::Open(destination)]
@@ -114,14 +117,14 @@ fn drop_prompts(access: &mut State) -> Effect {
 }
 
 /// Also starts the logins that have not been tried.
-pub(crate) fn retry_refused(cx: &mut Context) -> Vec<Effect> {
-    let due = rows(cx).into_iter().filter(|row| row.is_refused() || row.login.is_none());
+pub(crate) fn retry_refused(answers: &mut Answers) -> Vec<Effect> {
+    let due = rows(answers).into_iter().filter(|row| row.is_refused() || row.login.is_none());
     let addresses: Vec<_> = due.filter_map(|row| row.address).collect();
-    retry(cx, &addresses)
+    retry(answers, &addresses)
 }
 
-fn retry(cx: &mut Context, addresses: &[Address]) -> Vec<Effect> {
-    cx.answers.nodes.logins.retain(|address, _| !addresses.contains(address));
-    cx.answers.access.attempted.extend(addresses);
-    nodes::start_logins(cx)
+fn retry(answers: &mut Answers, addresses: &[Address]) -> Vec<Effect> {
+    answers.nodes.logins.retain(|address, _| !addresses.contains(address));
+    answers.access.attempted.extend(addresses);
+    nodes::start_logins(answers)
 }

@@ -19,6 +19,7 @@ use crate::{
         frame::{Context, Effect, JobError},
         kit::field::Field,
         model::job::Job,
+        wizard::Answers,
     },
 };
 
@@ -117,8 +118,8 @@ impl State {
 }
 
 /// The folder's contents, once it has been read.
-pub fn folder_contents(cx: &Context) -> Option<&FolderContents> {
-    match &cx.answers.certificates.folder {
+pub fn folder_contents(answers: &Answers) -> Option<&FolderContents> {
+    match &answers.certificates.folder {
         Folder::Read(_, contents) => Some(contents),
         _ => None,
     }
@@ -136,15 +137,15 @@ pub fn count_problems(contents: &FolderContents) -> (usize, usize) {
 }
 
 /// Whether every member's certificate has `localhost` and 127.0.0.1, as generated ones do.
-pub fn have_loopback_names(cx: &Context) -> bool {
-    if let Some(offer) = cx.answers.certificates.on_nodes.accepted() {
+pub fn have_loopback_names(answers: &Answers) -> bool {
+    if let Some(offer) = answers.certificates.on_nodes.accepted() {
         return offer.pairs.iter().all(|pair| pair.verdict(Check::Loopback) == Some(Verdict::Ok));
     }
 
     let has_them = |column: &Column| {
         column.cell(Check::Loopback).is_some_and(|cell| cell.verdict == Verdict::Ok)
     };
-    match &cx.answers.certificates.folder {
+    match &answers.certificates.folder {
         Folder::Unset => true,
         Folder::Read(_, contents) => contents.columns.iter().all(has_them),
         Folder::Reading(_) | Folder::Failed(..) => false,
@@ -155,11 +156,11 @@ pub fn have_loopback_names(cx: &Context) -> bool {
 ///
 /// # Errors
 /// A sentence saying why the wizard cannot continue yet.
-pub fn source(cx: &Context) -> Result<Source, String> {
-    if let Some(offer) = cx.answers.certificates.on_nodes.accepted() {
+pub fn source(answers: &Answers) -> Result<Source, String> {
+    if let Some(offer) = answers.certificates.on_nodes.accepted() {
         return Ok(Source::OnNodes(Box::new(offer.clone())));
     }
-    match &cx.answers.certificates.folder {
+    match &answers.certificates.folder {
         Folder::Unset => Ok(Source::Generated),
         Folder::Reading(_) => Err("The folder is being read.".to_owned()),
         Folder::Failed(_, error) => Err(error.to_string()),
@@ -190,57 +191,57 @@ pub fn paths(source: &Source) -> TlsPaths {
 
 /// Called when the page opens: reads the folder or looks on the nodes, unless that was done for the
 /// same members.
-pub(crate) fn on_open(cx: &mut Context) -> Vec<Effect> {
-    if cx.answers.certificates.view == View::Folder {
-        read_if_changed(cx)
+pub(crate) fn on_open(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    if answers.certificates.view == View::Folder {
+        read_if_changed(cx, answers)
     } else {
-        on_nodes::refresh(cx)
+        on_nodes::refresh(cx, answers)
     }
 }
 
 /// Reads the folder, unless its contents are known or on their way.
-pub(crate) fn read_if_changed(cx: &mut Context) -> Vec<Effect> {
-    match &cx.answers.certificates.folder {
+pub(crate) fn read_if_changed(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    match &answers.certificates.folder {
         Folder::Reading(last) | Folder::Read(last, _)
-            if folder_request(cx).as_ref() == Some(last) =>
+            if folder_request(answers).as_ref() == Some(last) =>
         {
             Vec::new()
         }
-        _ => read(cx),
+        _ => read(cx, answers),
     }
 }
 
 /// Reads the folder, if one is given.
-pub(crate) fn read(cx: &mut Context) -> Vec<Effect> {
-    cx.answers.certificates.on_nodes.turn_off();
-    let Some(request) = folder_request(cx) else {
-        cx.answers.certificates.folder = Folder::Unset;
+pub(crate) fn read(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    answers.certificates.on_nodes.turn_off();
+    let Some(request) = folder_request(answers) else {
+        answers.certificates.folder = Folder::Unset;
         return Vec::new();
     };
-    cx.answers.certificates.folder = Folder::Reading(Box::new(request.clone()));
-    cx.answers.certificates.folder_field.error = None;
+    answers.certificates.folder = Folder::Reading(Box::new(request.clone()));
+    answers.certificates.folder_field.error = None;
 
-    match NamedFolder::parse(cx, &request.folder) {
-        Some(named) => on_nodes::start(cx, Some(named)),
+    match NamedFolder::parse(answers, &request.folder) {
+        Some(named) => on_nodes::start(cx, answers, Some(named)),
         None => vec![Effect::Job(Job::ReadFolder(Box::new(request)))],
     }
 }
 
-pub(crate) fn folder_request(cx: &Context) -> Option<FolderRequest> {
-    let folder = cx.answers.certificates.folder_field.text().to_owned();
+pub(crate) fn folder_request(answers: &Answers) -> Option<FolderRequest> {
+    let folder = answers.certificates.folder_field.text().to_owned();
     if folder.is_empty() {
         return None;
     }
 
-    let members = cx.answers.nodes.members().unwrap_or_default();
+    let members = answers.nodes.members().unwrap_or_default();
     let needs = members.into_iter().map(|(name, address)| {
-        let clock_ahead_s = match cx.answers.nodes.logins.get(&address) {
+        let clock_ahead_s = match answers.nodes.logins.get(&address) {
             Some(LoginResult::LoggedIn { facts: Some(facts), .. }) => facts.ahead_ms / 1000,
             _ => 0,
         };
         (Need::member(name, address.ip()), clock_ahead_s)
     });
-    let cluster_dir = cx.answers.etcd.folder().to_owned();
+    let cluster_dir = answers.etcd.folder().to_owned();
     Some(FolderRequest { folder, cluster_dir, needs: needs.collect() })
 }
 
@@ -248,10 +249,11 @@ pub(crate) fn folder_request(cx: &Context) -> Option<FolderRequest> {
 /// has no certificates there, the user may mean a folder on the nodes.
 pub(crate) fn on_folder_read(
     cx: &mut Context,
+    answers: &mut Answers,
     request: FolderRequest,
     result: Result<FolderContents, JobError>,
 ) -> Vec<Effect> {
-    let state = &mut cx.answers.certificates;
+    let state = &mut answers.certificates;
     if !matches!(&state.folder, Folder::Reading(pending) if **pending == request) {
         return Vec::new();
     }
@@ -265,13 +267,17 @@ pub(crate) fn on_folder_read(
         Err(error) => state.fail(Box::new(request), error),
     }
 
-    if has_any { Vec::new() } else { on_nodes::start(cx, Some(named)) }
+    if has_any { Vec::new() } else { on_nodes::start(cx, answers, Some(named)) }
 }
 
 /// Reports where the signing requests were saved, or why they were not.
-pub(crate) fn on_csrs_written(cx: &mut Context, result: Result<PathBuf, JobError>) {
+pub(crate) fn on_csrs_written(
+    cx: &mut Context,
+    answers: &mut Answers,
+    result: Result<PathBuf, JobError>,
+) {
     match result {
-        Ok(folder) => cx.answers.certificates.requests = Some(folder),
+        Ok(folder) => answers.certificates.requests = Some(folder),
         Err(error) => cx.notice = Some(format!("Cannot write the requests: {error}.")),
     }
 }

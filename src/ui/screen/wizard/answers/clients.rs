@@ -10,10 +10,7 @@ use crate::{
         firewall::{FirewallPolicy, Network},
     },
     logic::survey::firewall::Firewall,
-    ui::screen::{
-        frame::{Context, addresses},
-        kit::field::Field,
-    },
+    ui::screen::{frame::addresses, kit::field::Field, wizard::Answers},
 };
 
 #[derive(Clone, Debug, Default)]
@@ -32,14 +29,14 @@ pub(crate) struct FirewalledNode<'a> {
     own_address: Option<IpAddr>,
 }
 
-pub(crate) fn firewalled_nodes(cx: &Context) -> Vec<FirewalledNode<'_>> {
-    let members = cx.answers.nodes.members().unwrap_or_default().into_iter();
+pub(crate) fn firewalled_nodes(answers: &Answers) -> Vec<FirewalledNode<'_>> {
+    let members = answers.nodes.members().unwrap_or_default().into_iter();
     let firewalled = members.filter_map(|(name, address)| {
-        let LoginResult::LoggedIn { facts, caller, .. } = cx.answers.nodes.logins.get(&address)?
+        let LoginResult::LoggedIn { facts, caller, .. } = answers.nodes.logins.get(&address)?
         else {
             return None;
         };
-        let is_direct = cx.answers.nodes.route(address).is_none_or(|route| route.via.is_empty());
+        let is_direct = answers.nodes.route(address).is_none_or(|route| route.via.is_empty());
         let firewall = facts.as_ref()?.firewall.as_ref()?;
         let own_address = if is_direct { *caller } else { None };
         Some(FirewalledNode { name, firewall, own_address })
@@ -48,20 +45,20 @@ pub(crate) fn firewalled_nodes(cx: &Context) -> Vec<FirewalledNode<'_>> {
 }
 
 /// The addresses under which the nodes with a firewall see this computer.
-pub(crate) fn own_addresses(cx: &Context) -> BTreeSet<IpAddr> {
-    firewalled_nodes(cx).iter().filter_map(|node| node.own_address).collect()
+pub(crate) fn own_addresses(answers: &Answers) -> BTreeSet<IpAddr> {
+    firewalled_nodes(answers).iter().filter_map(|node| node.own_address).collect()
 }
 
 /// Whether the wizard shows the Clients page: if a node has a firewall, or if the page has an
 /// answer. A restored draft can have an answer before any node has been surveyed.
-pub(crate) fn is_asked(cx: &Context) -> bool {
-    let State { addresses, admits_this_computer } = &cx.answers.clients;
-    *admits_this_computer || !addresses.text().is_empty() || !firewalled_nodes(cx).is_empty()
+pub(crate) fn is_asked(answers: &Answers) -> bool {
+    let State { addresses, admits_this_computer } = &answers.clients;
+    *admits_this_computer || !addresses.text().is_empty() || !firewalled_nodes(answers).is_empty()
 }
 
 /// The name of the application that the cluster is for, or "your application" if it is unknown.
-pub(crate) fn application(cx: &Context) -> String {
-    purpose::current(&cx.answers.etcd)
+pub(crate) fn application(answers: &Answers) -> String {
+    purpose::current(&answers.etcd)
         .map_or_else(|| "your application".to_owned(), |app| app.to_string())
 }
 
@@ -70,10 +67,10 @@ pub(crate) fn application(cx: &Context) -> String {
 ///
 /// # Errors
 /// A sentence about the first entry that is not an address.
-pub fn policy(cx: &Context) -> Result<Option<FirewallPolicy>, String> {
-    let mut clients = addresses::networks(cx.answers.clients.addresses.text())?;
-    if cx.answers.clients.admits_this_computer {
-        clients.extend(own_addresses(cx).into_iter().map(Network::from));
+pub fn policy(answers: &Answers) -> Result<Option<FirewallPolicy>, String> {
+    let mut clients = addresses::networks(answers.clients.addresses.text())?;
+    if answers.clients.admits_this_computer {
+        clients.extend(own_addresses(answers).into_iter().map(Network::from));
     }
     Ok((!clients.is_empty()).then(|| FirewallPolicy { clients, ..FirewallPolicy::default() }))
 }

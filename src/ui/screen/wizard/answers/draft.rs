@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Answers, certificates,
+    certificates,
     etcd::Setting,
     nodes::{self, Row, SavedRow},
 };
@@ -14,7 +14,10 @@ use crate::{
     logic::machine_list::{Entry, SshTarget},
     ui::screen::{
         frame::{Context, Effect, PageId},
-        wizard::order::{self as wizard, PAGES, go_to},
+        wizard::{
+            Answers,
+            order::{self as wizard, PAGES, go_to},
+        },
     },
 };
 
@@ -78,27 +81,26 @@ impl OlderRows {
 
 impl Draft {
     /// The current answers; `None` if they are all still the defaults.
-    pub fn from_context(cx: &Context) -> Option<Self> {
+    pub fn unless_empty(cx: &Context, answers: &Answers) -> Option<Self> {
         let done = wizard::page_index(cx.page).unwrap_or_default();
-        let answers = Answers { etcd: cx.answers.etcd.defaults(), ..Answers::default() };
-        let initial = Context { answers, ..Context::default() };
-        let draft = Self::capture(cx, done);
+        let initial = Answers { etcd: answers.etcd.defaults(), ..Answers::default() };
+        let draft = Self::capture(answers, done);
         let empty = Self::capture(&initial, done);
         (draft != empty).then_some(draft)
     }
 
-    pub(crate) fn capture(cx: &Context, done: usize) -> Self {
+    pub(crate) fn capture(answers: &Answers, done: usize) -> Self {
         Self {
             done,
-            machines: cx.answers.nodes.rows().iter().filter_map(Row::to_saved).collect(),
+            machines: answers.nodes.rows().iter().filter_map(Row::to_saved).collect(),
             older: OlderRows::default(),
-            user: cx.answers.access.user().to_owned(),
-            key_file: cx.answers.access.key_file().to_owned(),
-            certificates: cx.answers.certificates.chosen_folder().to_owned(),
-            uses_node_certificates: cx.answers.certificates.on_nodes.is_accepted,
-            clients: cx.answers.clients.addresses.text().to_owned(),
-            admits_this_computer: cx.answers.clients.admits_this_computer,
-            etcd: cx.answers.etcd.to_draft(),
+            user: answers.access.user().to_owned(),
+            key_file: answers.access.key_file().to_owned(),
+            certificates: answers.certificates.chosen_folder().to_owned(),
+            uses_node_certificates: answers.certificates.on_nodes.is_accepted,
+            clients: answers.clients.addresses.text().to_owned(),
+            admits_this_computer: answers.clients.admits_this_computer,
+            etcd: answers.etcd.to_draft(),
         }
     }
 
@@ -108,35 +110,35 @@ impl Draft {
     }
 
     /// Puts the answers into the pages' forms.
-    pub(crate) fn fill_in(&self, cx: &mut Context) {
+    pub(crate) fn fill_in(&self, answers: &mut Answers) {
         let rows = self.machines.iter().cloned().chain(self.older.to_saved());
-        cx.answers.nodes = nodes::State::restore(rows);
+        answers.nodes = nodes::State::restore(rows);
 
-        cx.answers.access.set_user(&self.user);
-        cx.answers.access.set_key_file(&self.key_file);
-        cx.answers.certificates.restore_folder(&self.certificates);
+        answers.access.set_user(&self.user);
+        answers.access.set_key_file(&self.key_file);
+        answers.certificates.restore_folder(&self.certificates);
         // Only a name that differs from the one for these machines is the user's own.
-        if !cx.answers.nodes.valid_members().is_empty() {
-            nodes::suggest_cluster_name(cx);
+        if !answers.nodes.valid_members().is_empty() {
+            nodes::suggest_cluster_name(answers);
         }
-        cx.answers.etcd.restore(&self.etcd);
-        cx.answers.clients.addresses.set(&self.clients);
-        cx.answers.clients.admits_this_computer = self.admits_this_computer;
+        answers.etcd.restore(&self.etcd);
+        answers.clients.addresses.set(&self.clients);
+        answers.clients.admits_this_computer = self.admits_this_computer;
     }
 
     /// Restores the answers and opens the page where the user left off.
-    pub(crate) fn restore(self, cx: &mut Context) -> Vec<Effect> {
-        self.fill_in(cx);
+    pub(crate) fn restore(self, cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+        self.fill_in(answers);
         let last_page = PAGES.get(self.done).or(PAGES.last()).map(|(page, _)| *page);
-        cx.answers.etcd.has_purpose |= matches!(last_page, Some(PageId::Etcd | PageId::Clients));
+        answers.etcd.has_purpose |= matches!(last_page, Some(PageId::Etcd | PageId::Clients));
 
         let mut effects = match last_page {
-            Some(page) => go_to(cx, self.resume_page(page)),
+            Some(page) => go_to(cx, answers, self.resume_page(page)),
             None => Vec::new(),
         };
         // Read the certificate folder whichever page opens, or it would be treated as unset.
         if cx.page != PageId::Certificates {
-            effects.extend(certificates::on_open(cx));
+            effects.extend(certificates::on_open(cx, answers));
         }
         effects
     }
@@ -171,7 +173,7 @@ mod tests {
                 ..Draft::default()
             };
             let mut restored = Model::default();
-            draft.restore(&mut restored);
+            draft.restore(&mut restored.cx, &mut restored.answers);
             let etcd = restored.answers.etcd.etcd().unwrap();
             assert_eq!(etcd.version.map(|version| version.to_string()).as_deref(), version);
             assert_eq!(etcd.settings.contains_key("auto-compaction-retention"), compacts);
@@ -182,13 +184,13 @@ mod tests {
     fn a_restored_certificate_folder_is_read_again_and_never_ignored() {
         let mut model = Model::from(Context { page: PageId::Etcd, ..Context::default() });
         model.answers.certificates.restore_folder("~/of-our-ca");
-        let draft = Draft::from_context(&model).unwrap();
+        let draft = Draft::unless_empty(&model, &model.answers).unwrap();
         let mut restored = Model::default();
-        let effects = draft.restore(&mut restored);
+        let effects = draft.restore(&mut restored.cx, &mut restored.answers);
         assert_eq!(restored.page, PageId::Etcd);
         let folder = "~/of-our-ca";
         let read = |e: &Effect| matches!(e, Effect::Job(Job::ReadFolder(w)) if w.folder == folder);
         assert!(effects.iter().any(read));
-        assert!(source(&restored).is_err(), "nothing is made while it is being read");
+        assert!(source(&restored.answers).is_err(), "nothing is made while it is being read");
     }
 }

@@ -28,7 +28,7 @@ use crate::{
         frame::{Context, Destination, Dialog, Effect, Exit, PageId, dialog::choice::Choice},
         kit::field::Field,
         model::job::Job,
-        wizard::menu_item::MenuItem,
+        wizard::{Answers, menu_item::MenuItem},
     },
 };
 
@@ -166,19 +166,19 @@ impl State {
 ///
 /// # Errors
 /// Returns the first validation error, as a message for the user.
-pub fn cluster(cx: &Context) -> Result<Cluster, String> {
-    let state = &cx.answers.etcd;
-    let members = cx.answers.nodes.members()?;
+pub fn cluster(answers: &Answers) -> Result<Cluster, String> {
+    let state = &answers.etcd;
+    let members = answers.nodes.members()?;
     let name = setting::parse_name(state.text(Setting::Name))?;
     let token = setting::parse_token(state.text(Setting::Token))?;
-    let login = cx.answers.access.login();
+    let login = answers.access.login();
     let data_dir = setting::parse_data_dir(state.data_dir())?;
-    Setting::Folder.check(cx)?;
+    Setting::Folder.check(answers)?;
 
     // The Certificates page reports what is wrong with its folder.
-    let source = certificates::source(cx).unwrap_or(Source::Generated);
+    let source = certificates::source(answers).unwrap_or(Source::Generated);
     let members = members.into_iter().map(|(name, address)| {
-        let target = cx.answers.nodes.ssh_target(&name, cx.answers.access.user());
+        let target = answers.nodes.ssh_target(&name, answers.access.user());
         Member { name, address, login: target.login, ssh_host: target.host }
     });
     Ok(Cluster {
@@ -197,44 +197,48 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
 ///
 /// # Errors
 /// See [`State::etcd`].
-pub fn section(cx: &Context, cluster: &Cluster) -> Result<cluster::Etcd, String> {
-    let mut etcd = cx.answers.etcd.etcd()?;
-    if purpose::is_lab(&cx.answers.etcd) {
+pub fn section(answers: &Answers, cluster: &Cluster) -> Result<cluster::Etcd, String> {
+    let mut etcd = answers.etcd.etcd()?;
+    if purpose::is_lab(&answers.etcd) {
         return Ok(etcd);
     }
 
     let has_flag = match etcd.version {
         Some(version) => version.has(Feature::PeerAllowedHostname),
-        None => machines::all_surveyed(cx, side_ports::package_can_close_peer_port),
+        None => machines::all_surveyed(answers, side_ports::package_can_close_peer_port),
     };
-    side_ports::add_defaults(&mut etcd, cluster, has_flag && certificates::have_loopback_names(cx));
+    side_ports::add_defaults(
+        &mut etcd,
+        cluster,
+        has_flag && certificates::have_loopback_names(answers),
+    );
     Ok(etcd)
 }
 
 /// The cluster's name, or "a cluster" if it has none yet.
-pub fn name(cx: &Context) -> &str {
-    match cx.answers.etcd.text(Setting::Name) {
+pub fn name(answers: &Answers) -> &str {
+    match answers.etcd.text(Setting::Name) {
         "" => "a cluster",
         name => name,
     }
 }
 
 /// The IDs that etcd will give the cluster and its members, if the answers are valid.
-pub fn predict_ids(cx: &Context) -> Option<Identity> {
-    cluster(cx).ok().map(|cluster| Identity::predict(&cluster))
+pub fn predict_ids(answers: &Answers) -> Option<Identity> {
+    cluster(answers).ok().map(|cluster| Identity::predict(&cluster))
 }
 
 /// Saves the cluster, or shows the first validation error.
-pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
-    if cx.answers.certificates.on_nodes.is_fetching {
+pub(crate) fn save(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    if answers.certificates.on_nodes.is_fetching {
         return Vec::new();
     }
 
-    match new_cluster(cx) {
-        Ok(answers) => {
-            cx.answers.certificates.on_nodes.is_fetching =
-                matches!(answers.source, Source::OnNodes(_));
-            vec![Effect::Job(Job::Save { answers: Box::new(answers), move_aside: false })]
+    match new_cluster(answers) {
+        Ok(cluster) => {
+            answers.certificates.on_nodes.is_fetching =
+                matches!(cluster.source, Source::OnNodes(_));
+            vec![Effect::Job(Job::Save { answers: Box::new(cluster), move_aside: false })]
         }
         Err(message) => {
             cx.notice = Some(message);
@@ -244,13 +248,13 @@ pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
 }
 
 /// All answers, or the first validation error.
-fn new_cluster(cx: &Context) -> Result<NewCluster, String> {
-    let cluster = cluster(cx)?;
-    let etcd = section(cx, &cluster)?;
-    let source = certificates::source(cx)?;
-    let firewall = clients::policy(cx)?;
+fn new_cluster(answers: &Answers) -> Result<NewCluster, String> {
+    let cluster = cluster(answers)?;
+    let etcd = section(answers, &cluster)?;
+    let source = certificates::source(answers)?;
+    let firewall = clients::policy(answers)?;
 
-    let state = &cx.answers.etcd;
+    let state = &answers.etcd;
     Ok(NewCluster {
         cluster,
         etcd,
@@ -263,21 +267,29 @@ fn new_cluster(cx: &Context) -> Result<NewCluster, String> {
 }
 
 /// What Enter does on the wizard's last page.
-pub(crate) fn describe_saving(cx: &Context) -> String {
-    if cx.answers.certificates.on_nodes.is_fetching {
+pub(crate) fn describe_saving(answers: &Answers) -> String {
+    if answers.certificates.on_nodes.is_fetching {
         return "Copying the certificates and keys to this computer.".to_owned();
     }
-    let folder = cx.answers.etcd.folder().trim_end_matches('/');
+    let folder = answers.etcd.folder().trim_end_matches('/');
     format!("Enter saves {folder}/cluster.toml, then checks the machines.")
 }
 
 /// Saves the cluster and moves the existing file aside, or else asks for another folder.
-pub(crate) fn on_file_exists(cx: &mut Context, choice: Choice) -> Vec<Effect> {
+pub(crate) fn on_file_exists(
+    cx: &mut Context,
+    answers: &mut Answers,
+    choice: Choice,
+) -> Vec<Effect> {
     if choice != Choice::MoveAside {
-        return reject(cx, Setting::Folder, "This folder has another cluster file.".to_owned());
+        return reject(
+            answers,
+            Setting::Folder,
+            "This folder has another cluster file.".to_owned(),
+        );
     }
 
-    let mut effects = save(cx);
+    let mut effects = save(cx, answers);
     for effect in &mut effects {
         if let Effect::Job(Job::Save { move_aside, .. }) = effect {
             *move_aside = true;
@@ -286,16 +298,20 @@ pub(crate) fn on_file_exists(cx: &mut Context, choice: Choice) -> Vec<Effect> {
     effects
 }
 
-pub(crate) fn on_saved(cx: &mut Context, result: Result<PathBuf, SaveError>) -> Vec<Effect> {
-    cx.answers.certificates.on_nodes.is_fetching = false;
+pub(crate) fn on_saved(
+    cx: &mut Context,
+    answers: &mut Answers,
+    result: Result<PathBuf, SaveError>,
+) -> Vec<Effect> {
+    answers.certificates.on_nodes.is_fetching = false;
     match result {
         Ok(file) => {
-            cx.menu_choice = Some(MenuItem::NewCluster(file));
+            answers.menu_choice = Some(MenuItem::NewCluster(file));
             return vec![Effect::Exit(Exit::MenuChoice)];
         }
         Err(SaveError::Exists { file }) => cx.dialogs.push_back(Dialog::move_aside(file)),
         Err(SaveError::Release(message)) if matches!(cx.page, PageId::Etcd | PageId::Clients) => {
-            return reject(cx, Setting::Source, message);
+            return reject(answers, Setting::Source, message);
         }
         Err(SaveError::Release(message) | SaveError::Other(message)) => cx.notice = Some(message),
     }
@@ -303,7 +319,7 @@ pub(crate) fn on_saved(cx: &mut Context, result: Result<PathBuf, SaveError>) -> 
 }
 
 /// Opens the form of the settings, with `message` under a field.
-pub(crate) fn reject(cx: &mut Context, setting: Setting, message: String) -> Vec<Effect> {
-    cx.answers.etcd.field_mut(setting).error = Some(message);
+pub(crate) fn reject(answers: &mut Answers, setting: Setting, message: String) -> Vec<Effect> {
+    answers.etcd.field_mut(setting).error = Some(message);
     vec![Effect::Open(Destination::Page(PageId::Settings))]
 }

@@ -27,7 +27,10 @@ use crate::{
         fault_tolerance, quorum,
     },
     logic::machine_list::{EntryError, Machine, Part, SshTarget, is_neutral_name},
-    ui::screen::frame::{Context, Destination, Effect},
+    ui::screen::{
+        frame::{Destination, Effect},
+        wizard::Answers,
+    },
 };
 
 /// The rows, and the results of trying to log in.
@@ -195,17 +198,17 @@ impl State {
 }
 
 /// Accepts the text in a field, if the user has changed it.
-pub(crate) fn accept(cx: &mut Context, id: RowId, part: Part) {
-    if cx.answers.nodes.row(id).is_some_and(Row::is_edited) {
-        cx.answers.nodes.accept(id, part);
-        suggest_cluster_name(cx);
+pub(crate) fn accept(answers: &mut Answers, id: RowId, part: Part) {
+    if answers.nodes.row(id).is_some_and(Row::is_edited) {
+        answers.nodes.accept(id, part);
+        suggest_cluster_name(answers);
     }
 }
 
 /// Opens the next page if the rows are valid. If a name is still being looked up, its result does.
 /// A user that all rows name becomes the user of the cluster.
-pub(crate) fn submit(cx: &mut Context) -> Vec<Effect> {
-    let nodes = &mut cx.answers.nodes;
+pub(crate) fn submit(answers: &mut Answers) -> Vec<Effect> {
+    let nodes = &mut answers.nodes;
     nodes.is_waiting =
         nodes.first_problem().is_none() && nodes.filled_rows().any(|row| row.address().is_none());
     if nodes.members().is_err() {
@@ -213,7 +216,7 @@ pub(crate) fn submit(cx: &mut Context) -> Vec<Effect> {
     }
 
     if let Some(user) = nodes.shared_user() {
-        cx.answers.access.set_user(&user);
+        answers.access.set_user(&user);
     }
     vec![Effect::Open(Destination::Next)]
 }

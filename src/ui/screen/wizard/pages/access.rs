@@ -15,7 +15,10 @@ use crate::ui::screen::{
         field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
         theme::Theme,
     },
-    wizard::answers::access::{self, Phase, keys, login, rows, secrets},
+    wizard::{
+        Answers,
+        answers::access::{self, Phase, keys, login, rows, secrets},
+    },
 };
 
 /// The fields are in [`Context::answers`].
@@ -39,28 +42,29 @@ pub(crate) enum Item {
 impl Access {
     /// Called after each host key, prompt and login result. Finishes what the user's Enter has
     /// begun, unless they have typed or moved since.
-    pub(crate) fn follow_logins(&self, cx: &mut Context) -> Vec<Effect> {
+    pub(crate) fn follow_logins(&self, cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
         if cx.page != PageId::Access {
             return Vec::new();
         }
-        if cx.overlay.is_some() || self.focused(cx).is_none() {
-            cx.answers.access.phase = Phase::Editing;
+        if cx.overlay.is_some() || self.focused(cx, answers).is_none() {
+            answers.access.phase = Phase::Editing;
         }
 
-        let mut effects = secrets::answer_prompts(cx, false);
-        let is_done_here = !access::is_unfinished(cx) || !keys::untrusted(cx).is_empty();
-        match cx.answers.access.phase {
+        let mut effects = secrets::answer_prompts(answers, false);
+        let is_done_here =
+            !access::is_unfinished(cx, answers) || !keys::untrusted(answers).is_empty();
+        match answers.access.phase {
             Phase::Untouched | Phase::Submitted if is_done_here => {
-                effects.extend(access::open_next_page(cx));
+                effects.extend(access::open_next_page(cx, answers));
             }
-            Phase::Submitted => self.focus_open_question(cx),
+            Phase::Submitted => self.focus_open_question(answers),
             Phase::Untouched | Phase::Editing => {}
         }
         effects
     }
 
-    fn focus_open_question(&self, cx: &mut Context) {
-        let secrets = &mut cx.answers.access.secrets;
+    fn focus_open_question(&self, answers: &mut Answers) {
+        let secrets = &mut answers.access.secrets;
         if secrets.extra_prompt().is_some() {
             self.focus.set(Item::Extra);
         } else if secrets.password_prompt().is_some() {
@@ -70,29 +74,30 @@ impl Access {
         }
     }
 
-    fn log_in(&self, cx: &mut Context) -> Vec<Effect> {
-        cx.answers.access.phase = Phase::Submitted;
-        cx.answers.access.secrets.submit_password();
-        let mut effects = secrets::answer_prompts(cx, self.focused(cx) == Some(Item::Extra));
+    fn log_in(&self, cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+        answers.access.phase = Phase::Submitted;
+        answers.access.secrets.submit_password();
+        let mut effects =
+            secrets::answer_prompts(answers, self.focused(cx, answers) == Some(Item::Extra));
 
-        let secrets = &cx.answers.access.secrets;
+        let secrets = &answers.access.secrets;
         if secrets.password_prompt().is_none() {
-            effects.extend(access::retry_refused(cx));
+            effects.extend(access::retry_refused(answers));
         } else if effects.is_empty() && !secrets.has_password() {
             cx.notice = Some("Type the password, or use a key file.".to_owned());
         }
-        effects.extend(self.follow_logins(cx));
+        effects.extend(self.follow_logins(cx, answers));
         effects
     }
 }
 
 /// The control that has the focus when the page opens.
-fn first_item(cx: &Context) -> Item {
-    if cx.answers.access.account.has_new_user() {
+fn first_item(cx: &Context, answers: &Answers) -> Item {
+    if answers.access.account.has_new_user() {
         Item::User
-    } else if !access::is_unfinished(cx) {
+    } else if !access::is_unfinished(cx, answers) {
         Item::Continue
-    } else if cx.answers.nodes.has_all_users() {
+    } else if answers.nodes.has_all_users() {
         // After `user@host`, people type the password next, as they do for ssh.
         Item::Password
     } else {
@@ -100,11 +105,11 @@ fn first_item(cx: &Context) -> Item {
     }
 }
 
-impl Form for Access {
+impl Form<Answers> for Access {
     type Id = Item;
 
-    fn controls(&self, cx: &Context) -> Controls<Item> {
-        let access = &cx.answers.access;
+    fn controls(&self, _: &Context, answers: &Answers) -> Controls<Item> {
+        let access = &answers.access;
         let mut controls = Controls::new().field(Item::User);
         if access.account.key_field.is_some() {
             controls = controls.field(Item::KeyFile);
@@ -117,7 +122,7 @@ impl Form for Access {
         controls =
             controls.button(Item::Continue, "Continue").button(Item::UseKeyFile, "Use a key file");
         // The cluster file and signing requests can be written without any login.
-        let is_held_up = rows(cx).iter().any(|row| row.is_refused() || row.is_connecting());
+        let is_held_up = rows(answers).iter().any(|row| row.is_refused() || row.is_connecting());
         if is_held_up || self.focus.get() == Some(Item::LogInLater) {
             controls = controls.button(Item::LogInLater, "Log in later");
         }
@@ -128,8 +133,13 @@ impl Form for Access {
         &self.focus
     }
 
-    fn field<'a>(&'a mut self, cx: &'a mut Context, item: &Item) -> Option<&'a mut Field> {
-        let access = &mut cx.answers.access;
+    fn field<'a>(
+        &'a mut self,
+        _: &'a mut Context,
+        answers: &'a mut Answers,
+        item: &Item,
+    ) -> Option<&'a mut Field> {
+        let access = &mut answers.access;
         match item {
             Item::User => Some(&mut access.account.user_field),
             Item::KeyFile => access.account.key_field.as_mut(),
@@ -139,51 +149,56 @@ impl Form for Access {
         }
     }
 
-    fn commit(&mut self, cx: &mut Context, item: &Item) -> Result<Vec<Effect>, String> {
+    fn commit(
+        &mut self,
+        _: &mut Context,
+        answers: &mut Answers,
+        item: &Item,
+    ) -> Result<Vec<Effect>, String> {
         match item {
-            Item::User => login::commit_user(cx),
-            Item::KeyFile => Ok(login::commit_key_file(cx)),
+            Item::User => login::commit_user(answers),
+            Item::KeyFile => Ok(login::commit_key_file(answers)),
             _ => Ok(Vec::new()),
         }
     }
 
-    fn on_edit(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
-        self.on_select(cx, item)
+    fn on_edit(&mut self, cx: &mut Context, answers: &mut Answers, item: &Item) -> Vec<Effect> {
+        self.on_select(cx, answers, item)
     }
 
-    fn on_select(&mut self, cx: &mut Context, _: &Item) -> Vec<Effect> {
-        cx.answers.access.phase = Phase::Editing;
+    fn on_select(&mut self, _: &mut Context, answers: &mut Answers, _: &Item) -> Vec<Effect> {
+        answers.access.phase = Phase::Editing;
         Vec::new()
     }
 
-    fn activate(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+    fn activate(&mut self, cx: &mut Context, answers: &mut Answers, item: &Item) -> Vec<Effect> {
         match item {
             Item::UseKeyFile => {
-                cx.answers.access.account.show_key_field();
+                answers.access.account.show_key_field();
                 self.focus.set(Item::KeyFile);
                 Vec::new()
             }
-            Item::LogInLater => access::leave(cx, Destination::Next),
-            _ => self.log_in(cx),
+            Item::LogInLater => access::leave(answers, Destination::Next),
+            _ => self.log_in(cx, answers),
         }
     }
 }
 
-impl Page for Access {
-    fn question(&self, cx: &Context) -> Option<Question> {
+impl Page<Answers> for Access {
+    fn question(&self, cx: &Context, answers: &Answers) -> Option<Question> {
         let may_be_skipped =
-            cx.answers.access.phase == Phase::Untouched && !access::has_prompts(cx);
+            answers.access.phase == Phase::Untouched && !access::has_prompts(cx, answers);
         let title =
             if may_be_skipped { "Logging in to the machines." } else { "How do you log in?" };
         Some(Question::new(title))
     }
 
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let enter = match self.focused(cx) {
+    fn key_hints(&self, cx: &Context, answers: &Answers) -> Vec<KeyHint> {
+        let enter = match self.focused(cx, answers) {
             Some(Item::User | Item::KeyFile) => "next",
-            Some(Item::Password) if cx.answers.access.secrets.extra.is_some() => "next",
+            Some(Item::Password) if answers.access.secrets.extra.is_some() => "next",
             Some(Item::UseKeyFile | Item::LogInLater) => "choose",
-            _ if access::is_unfinished(cx) => "log in",
+            _ if access::is_unfinished(cx, answers) => "log in",
             _ => "continue",
         };
         vec![
@@ -193,17 +208,22 @@ impl Page for Access {
         ]
     }
 
-    fn status_line(&self, cx: &Context) -> String {
-        status::hint(cx, self.focused(cx))
+    fn status_line(&self, cx: &Context, answers: &Answers) -> String {
+        status::hint(cx, answers, self.focused(cx, answers))
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        _: &mut Context,
+        answers: &mut Answers,
+        command: Command,
+    ) -> Vec<Effect> {
         match command {
-            Command::Back if cx.answers.access.keys.is_empty() => {
-                access::leave(cx, Destination::Previous)
+            Command::Back if answers.access.keys.is_empty() => {
+                access::leave(answers, Destination::Previous)
             }
             Command::Back => {
-                cx.answers.access.phase = Phase::Editing;
+                answers.access.phase = Phase::Editing;
                 vec![Effect::Open(Destination::Page(PageId::HostKeys))]
             }
             Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
@@ -211,21 +231,28 @@ impl Page for Access {
         }
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    fn draw(
+        &self,
+        cx: &Context,
+        answers: &Answers,
+        theme: &Theme,
+        parts: &Parts,
+        buf: &mut Buffer,
+    ) {
+        view::draw(self, cx, answers, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        sidebar::paragraphs(writer, &status::why(self.focused(cx)));
+    fn draw_sidebar(&self, cx: &Context, answers: &Answers, _: &Theme, writer: &mut RowWriter<'_>) {
+        sidebar::paragraphs(writer, &status::why(self.focused(cx, answers)));
     }
 
-    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
-        login::suggest_user(cx);
+    fn on_open(&mut self, cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+        login::suggest_user(answers);
         // Host keys from behind a jump host can interrupt a login, which then continues where it was.
-        if cx.answers.access.phase != Phase::Submitted {
+        if answers.access.phase != Phase::Submitted {
             self.focus.reset();
-            self.focus.set(first_item(cx));
+            self.focus.set(first_item(cx, answers));
         }
-        self.follow_logins(cx)
+        self.follow_logins(cx, answers)
     }
 }

@@ -20,7 +20,10 @@ use crate::{
             field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
             theme::Theme,
         },
-        wizard::answers::certificates::{self, Folder, Origin, View, on_nodes},
+        wizard::{
+            Answers,
+            answers::certificates::{self, Folder, Origin, View, on_nodes},
+        },
     },
 };
 
@@ -44,33 +47,37 @@ impl Certificates {
     pub(crate) fn on_searched(
         &self,
         cx: &mut Context,
+        answers: &mut Answers,
         request: Box<SearchRequest>,
         result: SearchResult,
     ) -> Vec<Effect> {
-        self.follow_view(cx, |cx| on_nodes::on_searched(cx, request, result))
+        self.follow_view(cx, answers, |cx, answers| {
+            on_nodes::on_searched(cx, answers, request, result)
+        })
     }
 
     /// Runs `action`. If that leaves the view, the next one starts at its initial control.
     fn follow_view(
         &self,
         cx: &mut Context,
-        action: impl FnOnce(&mut Context) -> Vec<Effect>,
+        answers: &mut Answers,
+        action: impl FnOnce(&mut Context, &mut Answers) -> Vec<Effect>,
     ) -> Vec<Effect> {
-        let view = cx.answers.certificates.view;
-        let effects = action(cx);
+        let view = answers.certificates.view;
+        let effects = action(cx, answers);
         let leaves_page = effects.iter().any(|effect| matches!(effect, Effect::Open(_)));
-        if leaves_page || cx.answers.certificates.view != view {
+        if leaves_page || answers.certificates.view != view {
             self.focus.reset();
         }
         effects
     }
 }
 
-impl Form for Certificates {
+impl Form<Answers> for Certificates {
     type Id = Item;
 
-    fn controls(&self, cx: &Context) -> Controls<Item> {
-        let state = &cx.answers.certificates;
+    fn controls(&self, _: &Context, answers: &Answers) -> Controls<Item> {
+        let state = &answers.certificates;
         let controls = match state.view {
             View::Origins => origins::controls(state),
             View::Folder => folder::controls(),
@@ -83,23 +90,33 @@ impl Form for Certificates {
         &self.focus
     }
 
-    fn field<'a>(&'a mut self, cx: &'a mut Context, item: &Item) -> Option<&'a mut Field> {
-        (*item == Item::Folder).then_some(&mut cx.answers.certificates.folder_field)
+    fn field<'a>(
+        &'a mut self,
+        _: &'a mut Context,
+        answers: &'a mut Answers,
+        item: &Item,
+    ) -> Option<&'a mut Field> {
+        (*item == Item::Folder).then_some(&mut answers.certificates.folder_field)
     }
 
     /// Drops the results for the previous text, including those that are still to come.
-    fn on_edit(&mut self, cx: &mut Context, _: &Item) -> Vec<Effect> {
-        cx.answers.certificates.folder = Folder::Unset;
-        cx.answers.certificates.on_nodes.turn_off();
+    fn on_edit(&mut self, _: &mut Context, answers: &mut Answers, _: &Item) -> Vec<Effect> {
+        answers.certificates.folder = Folder::Unset;
+        answers.certificates.on_nodes.turn_off();
         Vec::new()
     }
 
-    fn commit(&mut self, cx: &mut Context, _: &Item) -> Result<Vec<Effect>, String> {
-        Ok(certificates::read_if_changed(cx))
+    fn commit(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        _: &Item,
+    ) -> Result<Vec<Effect>, String> {
+        Ok(certificates::read_if_changed(cx, answers))
     }
 
-    fn on_select(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
-        let state = &mut cx.answers.certificates;
+    fn on_select(&mut self, _: &mut Context, answers: &mut Answers, item: &Item) -> Vec<Effect> {
+        let state = &mut answers.certificates;
         if state.view == View::Origins {
             state.on_nodes.continues_if_empty = false;
             state.origin = Some(if let Item::Origin(origin) = item {
@@ -111,19 +128,19 @@ impl Form for Certificates {
         Vec::new()
     }
 
-    fn on_pick(&mut self, cx: &mut Context, index: usize) {
-        cx.answers.certificates.on_nodes.shown = index;
-        cx.answers.certificates.on_nodes.is_accepted = false;
+    fn on_pick(&mut self, _: &mut Context, answers: &mut Answers, index: usize) {
+        answers.certificates.on_nodes.shown = index;
+        answers.certificates.on_nodes.is_accepted = false;
     }
 
-    fn activate(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
-        self.follow_view(cx, |cx| match item {
-            Item::Origin(origin) => actions::choose(cx, *origin),
-            Item::Folder | Item::Continue => actions::proceed(cx),
-            Item::Request => actions::request(cx),
+    fn activate(&mut self, cx: &mut Context, answers: &mut Answers, item: &Item) -> Vec<Effect> {
+        self.follow_view(cx, answers, |cx, answers| match item {
+            Item::Origin(origin) => actions::choose(cx, answers, *origin),
+            Item::Folder | Item::Continue => actions::proceed(cx, answers),
+            Item::Request => actions::request(cx, answers),
             Item::Reload => {
                 self.focus.reset();
-                certificates::read(cx)
+                certificates::read(cx, answers)
             }
             Item::Details => {
                 cx.open_overlay(Overlay::Why);
@@ -133,24 +150,24 @@ impl Form for Certificates {
     }
 }
 
-impl Page for Certificates {
-    fn question(&self, cx: &Context) -> Option<Question> {
-        let state = &cx.answers.certificates;
+impl Page<Answers> for Certificates {
+    fn question(&self, _: &Context, answers: &Answers) -> Option<Question> {
+        let state = &answers.certificates;
         Some(match state.view {
-            View::Origins => origins::question(cx),
+            View::Origins => origins::question(answers),
             View::Folder => Question::new("Which folder has the certificates?"),
             View::Found => found::question(&state.on_nodes),
         })
     }
 
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let state = &cx.answers.certificates;
+    fn key_hints(&self, cx: &Context, answers: &Answers) -> Vec<KeyHint> {
+        let state = &answers.certificates;
         let mut key_hints = match state.view {
             View::Origins => {
                 vec![KeyHint::new(&[Command::Enter], "continue"), KeyHint::arrows_up_down("choose")]
             }
-            View::Folder => return folder::key_hints(cx, self.focused(cx)),
-            View::Found => found::key_hints(&state.on_nodes, self.focused(cx)),
+            View::Folder => return folder::key_hints(answers, self.focused(cx, answers)),
+            View::Found => found::key_hints(&state.on_nodes, self.focused(cx, answers)),
         };
         key_hints.extend([
             KeyHint::new(&[Command::Why], "why"),
@@ -160,41 +177,53 @@ impl Page for Certificates {
         key_hints
     }
 
-    fn status_line(&self, cx: &Context) -> String {
-        let state = &cx.answers.certificates;
+    fn status_line(&self, cx: &Context, answers: &Answers) -> String {
+        let state = &answers.certificates;
         match state.view {
             View::Origins => origins::status_line(state).to_owned(),
-            View::Folder => folder::status_line(cx, self.focused(cx)),
-            View::Found => found::status_line(&state.on_nodes, self.focused(cx)),
+            View::Folder => folder::status_line(answers, self.focused(cx, answers)),
+            View::Found => found::status_line(&state.on_nodes, self.focused(cx, answers)),
         }
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        command: Command,
+    ) -> Vec<Effect> {
         match command {
-            Command::Back => self.follow_view(cx, actions::back),
+            Command::Back => self.follow_view(cx, answers, actions::back),
             Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
             _ => Vec::new(),
         }
     }
 
-    fn enter_changes_machines(&self, cx: &Context) -> bool {
-        matches!(self.focused(cx), Some(Item::Request | Item::Origin(Origin::CompanyCa)))
+    fn enter_changes_machines(&self, cx: &Context, answers: &Answers) -> bool {
+        matches!(self.focused(cx, answers), Some(Item::Request | Item::Origin(Origin::CompanyCa)))
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        let form = FormView::new(self, cx, theme);
+    fn draw(
+        &self,
+        cx: &Context,
+        answers: &Answers,
+        theme: &Theme,
+        parts: &Parts,
+        buf: &mut Buffer,
+    ) {
+        let form = FormView::new(self, cx, answers, theme);
         let mut writer = RowWriter::new(parts.body, buf);
-        match cx.answers.certificates.view {
+        match answers.certificates.view {
             View::Origins => form.list_panel(&mut writer, "Certificates"),
-            View::Folder => folder::draw(&form, cx, theme, &mut writer),
-            View::Found => found::draw(&cx.answers.certificates.on_nodes, theme, &mut writer),
+            View::Folder => folder::draw(&form, cx, answers, theme, &mut writer),
+            View::Found => found::draw(&answers.certificates.on_nodes, theme, &mut writer),
         }
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        let state = &cx.answers.certificates;
-        let origin = match (state.view, self.focused(cx)) {
-            (View::Folder, _) => return sidebar::paragraphs(writer, &checks::details(cx)),
+    fn draw_sidebar(&self, cx: &Context, answers: &Answers, _: &Theme, writer: &mut RowWriter<'_>) {
+        let state = &answers.certificates;
+        let origin = match (state.view, self.focused(cx, answers)) {
+            (View::Folder, _) => return sidebar::paragraphs(writer, &checks::details(cx, answers)),
             (_, Some(Item::Origin(origin))) => origin,
             (View::Origins, _) => origins::selected(state),
             (View::Found, _) => Origin::Nodes,
@@ -203,12 +232,18 @@ impl Page for Certificates {
         sidebar::paragraphs(writer, &paragraphs);
     }
 
-    fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
-        let has_field = cx.answers.certificates.view == View::Folder;
+    fn on_paste(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        text: &str,
+    ) -> Option<Vec<Effect>> {
+        let has_field = answers.certificates.view == View::Folder;
         // Any other word can be a password, which must reach neither the screen nor the draft.
         let is_folder =
             ["/", ":~", "cert", "keys", "pki", "ssl", "tls"].iter().any(|part| text.contains(part));
-        (!has_field && is_folder)
-            .then(|| self.follow_view(cx, |cx| actions::take_as_folder(cx, text)))
+        (!has_field && is_folder).then(|| {
+            self.follow_view(cx, answers, |cx, answers| actions::take_as_folder(cx, answers, text))
+        })
     }
 }

@@ -18,7 +18,10 @@ use crate::{
             field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
             theme::Theme,
         },
-        wizard::answers::{clients, etcd},
+        wizard::{
+            Answers,
+            answers::{clients, etcd},
+        },
     },
 };
 
@@ -34,14 +37,14 @@ pub(crate) enum Item {
     Continue,
 }
 
-impl Form for Clients {
+impl Form<Answers> for Clients {
     type Id = Item;
 
-    fn controls(&self, cx: &Context) -> Controls<Item> {
+    fn controls(&self, _: &Context, answers: &Answers) -> Controls<Item> {
         let mut controls = Controls::new().field(Item::Addresses);
-        if !clients::own_addresses(cx).is_empty() {
+        if !clients::own_addresses(answers).is_empty() {
             let labels = ["No", "Yes"].map(str::to_owned).into();
-            let current = cx.answers.clients.admits_this_computer.into();
+            let current = answers.clients.admits_this_computer.into();
             controls = controls.options(Item::ThisComputer, labels, current);
         }
         controls.button(Item::Continue, "Continue").help().back()
@@ -51,32 +54,49 @@ impl Form for Clients {
         &self.focus
     }
 
-    fn field<'a>(&'a mut self, cx: &'a mut Context, item: &Item) -> Option<&'a mut Field> {
-        (*item == Item::Addresses).then_some(&mut cx.answers.clients.addresses)
+    fn field<'a>(
+        &'a mut self,
+        _: &'a mut Context,
+        answers: &'a mut Answers,
+        item: &Item,
+    ) -> Option<&'a mut Field> {
+        (*item == Item::Addresses).then_some(&mut answers.clients.addresses)
     }
 
-    fn commit(&mut self, cx: &mut Context, _: &Item) -> Result<Vec<Effect>, String> {
-        clients::policy(cx).map(|_| Vec::new())
+    fn commit(
+        &mut self,
+        _: &mut Context,
+        answers: &mut Answers,
+        _: &Item,
+    ) -> Result<Vec<Effect>, String> {
+        clients::policy(answers).map(|_| Vec::new())
     }
 
-    fn on_option(&mut self, cx: &mut Context, _: &Item, index: usize) -> Vec<Effect> {
-        cx.answers.clients.admits_this_computer = index == 1;
+    fn on_option(
+        &mut self,
+        _: &mut Context,
+        answers: &mut Answers,
+        _: &Item,
+        index: usize,
+    ) -> Vec<Effect> {
+        answers.clients.admits_this_computer = index == 1;
         Vec::new()
     }
 
-    fn activate(&mut self, _: &mut Context, _: &Item) -> Vec<Effect> {
+    fn activate(&mut self, _: &mut Context, _: &mut Answers, _: &Item) -> Vec<Effect> {
         vec![Effect::Open(Destination::Next)]
     }
 }
 
-impl Page for Clients {
-    fn question(&self, cx: &Context) -> Option<Question> {
-        Some(Question::new(format!("Which machines run {}?", clients::application(cx))))
+impl Page<Answers> for Clients {
+    fn question(&self, _: &Context, answers: &Answers) -> Option<Question> {
+        Some(Question::new(format!("Which machines run {}?", clients::application(answers))))
     }
 
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let focused = self.focused(cx);
-        let has_next = focused == Some(Item::Addresses) && !clients::own_addresses(cx).is_empty();
+    fn key_hints(&self, cx: &Context, answers: &Answers) -> Vec<KeyHint> {
+        let focused = self.focused(cx, answers);
+        let has_next =
+            focused == Some(Item::Addresses) && !clients::own_addresses(answers).is_empty();
         let sideways = if focused == Some(Item::Addresses) { "" } else { "choose" };
         vec![
             KeyHint::new(&[Command::Enter], if has_next { "next" } else { "continue" }),
@@ -86,10 +106,12 @@ impl Page for Clients {
         ]
     }
 
-    fn status_line(&self, cx: &Context) -> String {
-        let hint = match self.focused(cx) {
-            _ if cx.answers.certificates.on_nodes.is_fetching => return etcd::describe_saving(cx),
-            Some(Item::Continue) => return etcd::describe_saving(cx),
+    fn status_line(&self, cx: &Context, answers: &Answers) -> String {
+        let hint = match self.focused(cx, answers) {
+            _ if answers.certificates.on_nodes.is_fetching => {
+                return etcd::describe_saving(answers);
+            }
+            Some(Item::Continue) => return etcd::describe_saving(answers),
             Some(Item::ThisComputer) => {
                 "etcdctl on this computer needs that. quorate can use SSH instead."
             }
@@ -100,7 +122,12 @@ impl Page for Clients {
         hint.to_owned()
     }
 
-    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        _: &mut Context,
+        _: &mut Answers,
+        command: Command,
+    ) -> Vec<Effect> {
         match command {
             Command::Back => {
                 self.focus.reset();
@@ -111,11 +138,18 @@ impl Page for Clients {
         }
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    fn draw(
+        &self,
+        cx: &Context,
+        answers: &Answers,
+        theme: &Theme,
+        parts: &Parts,
+        buf: &mut Buffer,
+    ) {
+        view::draw(self, cx, answers, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+    fn draw_sidebar(&self, _: &Context, _: &Answers, _: &Theme, writer: &mut RowWriter<'_>) {
         let lines = [
             format!(
                 "quorate opens etcd's ports between the members, and port {CLIENT_PORT} to the \
@@ -130,22 +164,33 @@ impl Page for Clients {
     }
 
     /// A second line of addresses arrives below the field, and adds to the first.
-    fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
-        if self.focused(cx) == Some(Item::Addresses) {
+    fn on_paste(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        text: &str,
+    ) -> Option<Vec<Effect>> {
+        if self.focused(cx, answers) == Some(Item::Addresses) {
             return None;
         }
-        let field = &mut cx.answers.clients.addresses;
+        let field = &mut answers.clients.addresses;
         let list = list_items(field.text()).chain(list_items(text)).join(", ");
         field.set(&list.replace(char::is_control, ""));
 
-        if let Err(message) = clients::policy(cx) {
-            cx.answers.clients.addresses.error = Some(message);
+        if let Err(message) = clients::policy(answers) {
+            answers.clients.addresses.error = Some(message);
             self.focus.set(Item::Addresses);
         }
         Some(Vec::new())
     }
 
-    fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
-        etcd::on_file_exists(cx, choice)
+    fn on_answer(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        _: DialogKind,
+        choice: Choice,
+    ) -> Vec<Effect> {
+        etcd::on_file_exists(cx, answers, choice)
     }
 }

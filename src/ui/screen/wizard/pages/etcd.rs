@@ -20,9 +20,12 @@ use crate::{
             row_writer::RowWriter,
             theme::Theme,
         },
-        wizard::answers::{
-            clients,
-            etcd::{self, Purpose, Setting},
+        wizard::{
+            Answers,
+            answers::{
+                clients,
+                etcd::{self, Purpose, Setting},
+            },
         },
     },
 };
@@ -39,10 +42,10 @@ pub(crate) enum Item {
     ChangeSettings,
 }
 
-impl Form for Etcd {
+impl Form<Answers> for Etcd {
     type Id = Item;
 
-    fn controls(&self, cx: &Context) -> Controls<Item> {
+    fn controls(&self, _: &Context, answers: &Answers) -> Controls<Item> {
         let mut controls = Controls::new();
         for purpose in Purpose::all() {
             let (title, description) = match purpose {
@@ -54,7 +57,7 @@ impl Form for Etcd {
         }
 
         // The answer is the selection, because a draft or the lab's files can set it too.
-        let chosen = Item::Purpose(cx.answers.etcd.purpose());
+        let chosen = Item::Purpose(answers.etcd.purpose());
         let controls = controls.initial(chosen).entering_at(chosen).stepwise();
         controls
             .button(Item::Continue, "Continue")
@@ -66,35 +69,35 @@ impl Form for Etcd {
         &self.focus
     }
 
-    fn on_select(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+    fn on_select(&mut self, _: &mut Context, answers: &mut Answers, item: &Item) -> Vec<Effect> {
         if let Item::Purpose(purpose) = item {
-            cx.answers.etcd.set_purpose(*purpose);
+            answers.etcd.set_purpose(*purpose);
         }
         Vec::new()
     }
 
-    fn activate(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+    fn activate(&mut self, _: &mut Context, answers: &mut Answers, item: &Item) -> Vec<Effect> {
         self.focus.reset();
-        let state = &mut cx.answers.etcd;
+        let state = &mut answers.etcd;
         state.set_purpose(state.purpose());
 
         if *item == Item::ChangeSettings {
             return vec![Effect::Open(Destination::Page(PageId::Settings))];
         }
-        match Setting::first_error(cx) {
-            Some((setting, message)) => etcd::reject(cx, setting, message),
+        match Setting::first_error(answers) {
+            Some((setting, message)) => etcd::reject(answers, setting, message),
             None => vec![Effect::Open(Destination::Next)],
         }
     }
 }
 
-impl Page for Etcd {
-    fn question(&self, _: &Context) -> Option<Question> {
+impl Page<Answers> for Etcd {
+    fn question(&self, _: &Context, _: &Answers) -> Option<Question> {
         Some(Question::new("What is the cluster for?"))
     }
 
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let changes = self.focused(cx) == Some(Item::ChangeSettings);
+    fn key_hints(&self, cx: &Context, answers: &Answers) -> Vec<KeyHint> {
+        let changes = self.focused(cx, answers) == Some(Item::ChangeSettings);
         let shows_why = cx.window.0 >= MIN_WIDTH_FOR_SIDEBAR;
         vec![
             KeyHint::new(&[Command::Enter], if changes { "change" } else { "continue" }),
@@ -107,13 +110,15 @@ impl Page for Etcd {
         ]
     }
 
-    fn status_line(&self, cx: &Context) -> String {
-        let hint = match self.focused(cx) {
-            _ if cx.answers.certificates.on_nodes.is_fetching => return etcd::describe_saving(cx),
-            Some(Item::Continue) if clients::is_asked(cx) => {
+    fn status_line(&self, cx: &Context, answers: &Answers) -> String {
+        let hint = match self.focused(cx, answers) {
+            _ if answers.certificates.on_nodes.is_fetching => {
+                return etcd::describe_saving(answers);
+            }
+            Some(Item::Continue) if clients::is_asked(answers) => {
                 "Next: which machines the firewalls admit."
             }
-            Some(Item::Continue) => return etcd::describe_saving(cx),
+            Some(Item::Continue) => return etcd::describe_saving(answers),
             Some(Item::ChangeSettings) => {
                 "The name, token, data directory, version, mirror and backups."
             }
@@ -122,7 +127,12 @@ impl Page for Etcd {
         hint.to_owned()
     }
 
-    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        _: &mut Context,
+        _: &mut Answers,
+        command: Command,
+    ) -> Vec<Effect> {
         match command {
             Command::Back => {
                 self.focus.reset();
@@ -133,17 +143,36 @@ impl Page for Etcd {
         }
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+    fn draw(
+        &self,
+        cx: &Context,
+        answers: &Answers,
+        theme: &Theme,
+        parts: &Parts,
+        buf: &mut Buffer,
+    ) {
         let mut writer = RowWriter::new(parts.body, buf);
-        FormView::new(self, cx, theme).list_panel(&mut writer, "Used for");
-        view::draw_result(cx, theme, &mut writer);
+        FormView::new(self, cx, answers, theme).list_panel(&mut writer, "Used for");
+        view::draw_result(cx, answers, theme, &mut writer);
     }
 
-    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-        view::draw_why(cx, theme, writer);
+    fn draw_sidebar(
+        &self,
+        cx: &Context,
+        answers: &Answers,
+        theme: &Theme,
+        writer: &mut RowWriter<'_>,
+    ) {
+        view::draw_why(cx, answers, theme, writer);
     }
 
-    fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
-        etcd::on_file_exists(cx, choice)
+    fn on_answer(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        _: DialogKind,
+        choice: Choice,
+    ) -> Vec<Effect> {
+        etcd::on_file_exists(cx, answers, choice)
     }
 }

@@ -17,7 +17,10 @@ use crate::{
         kit::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
-        wizard::answers::access::{self, keys, pasted_keys, rows},
+        wizard::{
+            Answers,
+            answers::access::{self, keys, pasted_keys, rows},
+        },
     },
 };
 
@@ -36,13 +39,13 @@ pub(crate) enum Button {
     Back,
 }
 
-impl Form for HostKeys {
+impl Form<Answers> for HostKeys {
     type Id = Button;
 
-    fn controls(&self, cx: &Context) -> Controls<Button> {
-        let untrusted = keys::untrusted(cx).len();
-        let new = keys::unconfirmed_count(cx);
-        let accept = match acceptable_keys(cx).len() {
+    fn controls(&self, _: &Context, answers: &Answers) -> Controls<Button> {
+        let untrusted = keys::untrusted(answers).len();
+        let new = keys::unconfirmed_count(answers);
+        let accept = match acceptable_keys(answers).len() {
             0 => None,
             count if count < untrusted => Some(format!("Accept the other {}", number(count))),
             1 => Some("Accept it".to_owned()),
@@ -71,35 +74,40 @@ impl Form for HostKeys {
         &self.focus
     }
 
-    fn activate(&mut self, cx: &mut Context, button: &Button) -> Vec<Effect> {
+    fn activate(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        button: &Button,
+    ) -> Vec<Effect> {
         // A second Enter must not accept a key that arrives later.
         self.focus.reset();
         match button {
             Button::AcceptAll => {
-                let shown = acceptable_keys(cx);
+                let shown = acceptable_keys(answers);
                 let mut effects: Vec<_> =
-                    shown.iter().flat_map(|key| keys::accept(cx, key)).collect();
-                effects.extend(continue_if_trusted(cx));
+                    shown.iter().flat_map(|key| keys::accept(cx, answers, key)).collect();
+                effects.extend(continue_if_trusted(cx, answers));
                 effects
             }
-            Button::Next => compare_next(cx),
-            Button::CheckAgain => access::retry_refused(cx),
-            Button::Back => access::leave(cx, Destination::Previous),
+            Button::Next => compare_next(cx, answers),
+            Button::CheckAgain => access::retry_refused(answers),
+            Button::Back => access::leave(answers, Destination::Previous),
         }
     }
 }
 
-impl Page for HostKeys {
-    fn question(&self, cx: &Context) -> Option<Question> {
-        Some(Question::new(headline(cx)))
+impl Page<Answers> for HostKeys {
+    fn question(&self, _: &Context, answers: &Answers) -> Option<Question> {
+        Some(Question::new(headline(answers)))
     }
 
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let enter = match self.focused(cx) {
+    fn key_hints(&self, cx: &Context, answers: &Answers) -> Vec<KeyHint> {
+        let enter = match self.focused(cx, answers) {
             Some(Button::AcceptAll) => "accept",
             Some(Button::CheckAgain) => "check again",
             Some(Button::Back) => "back",
-            _ if keys::untrusted(cx).is_empty() => "continue",
+            _ if keys::untrusted(answers).is_empty() => "continue",
             _ => "compare",
         };
         vec![
@@ -111,8 +119,8 @@ impl Page for HostKeys {
         ]
     }
 
-    fn status_line(&self, cx: &Context) -> String {
-        match keys::untrusted(cx).len() {
+    fn status_line(&self, _: &Context, answers: &Answers) -> String {
+        match keys::untrusted(answers).len() {
             0 => "quorate checks the host key at every login.",
             1 => "Nothing secret has been sent to that machine.",
             _ => "Nothing secret has been sent to them.",
@@ -120,42 +128,65 @@ impl Page for HostKeys {
         .to_owned()
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        _: &mut Context,
+        answers: &mut Answers,
+        command: Command,
+    ) -> Vec<Effect> {
         match command {
-            Command::Back => access::leave(cx, Destination::Previous),
+            Command::Back => access::leave(answers, Destination::Previous),
             Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
             _ => Vec::new(),
         }
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(cx, theme, RowWriter::new(parts.body, buf));
+    fn draw(
+        &self,
+        cx: &Context,
+        answers: &Answers,
+        theme: &Theme,
+        parts: &Parts,
+        buf: &mut Buffer,
+    ) {
+        view::draw(cx, answers, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        sidebar::paragraphs(writer, &view::key_help(cx));
+    fn draw_sidebar(&self, _: &Context, answers: &Answers, _: &Theme, writer: &mut RowWriter<'_>) {
+        sidebar::paragraphs(writer, &view::key_help(answers));
     }
 
-    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
+    fn on_open(&mut self, _: &mut Context, _: &mut Answers) -> Vec<Effect> {
         self.focus.reset();
         Vec::new()
     }
 
-    fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
-        let was_asking = !keys::untrusted(cx).is_empty();
-        let mut effects = pasted_keys::paste(cx, text);
+    fn on_paste(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        text: &str,
+    ) -> Option<Vec<Effect>> {
+        let was_asking = !keys::untrusted(answers).is_empty();
+        let mut effects = pasted_keys::paste(cx, answers, text);
         self.focus.reset();
         if was_asking {
-            effects.extend(continue_if_trusted(cx));
+            effects.extend(continue_if_trusted(cx, answers));
         }
         Some(effects)
     }
 
-    fn on_answer(&mut self, cx: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+    fn on_answer(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        kind: DialogKind,
+        choice: Choice,
+    ) -> Vec<Effect> {
         let DialogKind::HostKey(shown) = kind else { return Vec::new() };
         if choice == Choice::Accept {
-            let mut effects = keys::accept(cx, &shown);
-            effects.extend(compare_next(cx));
+            let mut effects = keys::accept(cx, answers, &shown);
+            effects.extend(compare_next(cx, answers));
             return effects;
         }
 
@@ -163,7 +194,7 @@ impl Page for HostKeys {
             let message = "Not accepted. If that is the wrong machine, go back and correct it.";
             cx.notice = Some(message.to_owned());
         } else {
-            let untrusted = keys::untrusted(cx).into_iter().map(|key| &key.presented);
+            let untrusted = keys::untrusted(answers).into_iter().map(|key| &key.presented);
             let next = untrusted.skip_while(|key| key.host != shown.host).nth(1).cloned();
             cx.dialogs.extend(next.map(Dialog::host_key));
         }
@@ -172,25 +203,30 @@ impl Page for HostKeys {
 }
 
 /// The new keys, except those that differ from a pasted one.
-fn acceptable_keys(cx: &Context) -> Vec<PresentedHostKey> {
-    let new = keys::untrusted(cx).into_iter().filter(|key| key.is_unconfirmed() && !key.differs());
+fn acceptable_keys(answers: &Answers) -> Vec<PresentedHostKey> {
+    let new =
+        keys::untrusted(answers).into_iter().filter(|key| key.is_unconfirmed() && !key.differs());
     new.map(|key| key.presented.clone()).collect()
 }
 
 /// Changed and revoked keys come first, because the headline is about them.
-fn compare_next(cx: &mut Context) -> Vec<Effect> {
-    let next = keys::untrusted(cx).into_iter().min_by_key(|key| key.is_unconfirmed());
+fn compare_next(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    let next = keys::untrusted(answers).into_iter().min_by_key(|key| key.is_unconfirmed());
     let dialog = next.map(|key| Dialog::host_key(key.presented.clone()));
     cx.dialogs.extend(dialog);
-    continue_if_trusted(cx)
+    continue_if_trusted(cx, answers)
 }
 
-fn continue_if_trusted(cx: &mut Context) -> Vec<Effect> {
-    if keys::untrusted(cx).is_empty() { access::open_next_page(cx) } else { Vec::new() }
+fn continue_if_trusted(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    if keys::untrusted(answers).is_empty() {
+        access::open_next_page(cx, answers)
+    } else {
+        Vec::new()
+    }
 }
 
-fn headline(cx: &Context) -> String {
-    let rows = rows(cx);
+fn headline(answers: &Answers) -> String {
+    let rows = rows(answers);
     for row in &rows {
         let problem = match row.key.map(|key| (key, &key.presented.status)) {
             Some((_, HostKeyStatus::Changed { .. })) => "has changed",
@@ -206,7 +242,7 @@ fn headline(cx: &Context) -> String {
     if let Some(row) = connecting.find(|row| !(row.is_behind_jump_host && awaits_jump_host)) {
         return format!("Waiting for the host key of {}.", row.name);
     }
-    match keys::unconfirmed_count(cx) {
+    match keys::unconfirmed_count(answers) {
         0 => "This computer knows these host keys.",
         1 => "This machine is new to this computer. Accept its host key?",
         _ => "These machines are new to this computer. Accept their host keys?",

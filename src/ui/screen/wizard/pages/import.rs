@@ -23,6 +23,7 @@ use crate::{
             theme::Theme,
         },
         model::job::Job,
+        wizard::Answers,
     },
 };
 
@@ -74,7 +75,12 @@ pub(crate) enum Control {
 }
 
 impl Import {
-    pub(crate) fn on_report(&mut self, cx: &mut Context, report: ImportReport) -> Vec<Effect> {
+    pub(crate) fn on_report(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        report: ImportReport,
+    ) -> Vec<Effect> {
         let mut effects = vec![Effect::AcceptPrompts(false)];
         let is_asking = matches!(self.stage, Stage::Asking);
         if self.running.take().is_none() {
@@ -86,7 +92,7 @@ impl Import {
             ImportReport::Exists { name, file } => self.show(Stage::Exists { name, file }),
             ImportReport::Found(cluster) => self.show(Stage::Found(cluster)),
             ImportReport::Saved(saved) if saved.can_open => {
-                effects.extend(self.open(cx, saved.file));
+                effects.extend(self.open(cx, answers, saved.file));
             }
             ImportReport::Saved(saved) => self.show(Stage::Saved(saved)),
             ImportReport::NeedsRepair(fault) => {
@@ -107,9 +113,9 @@ impl Import {
         self.focus.reset();
     }
 
-    fn open(&mut self, cx: &mut Context, file: PathBuf) -> Vec<Effect> {
+    fn open(&mut self, cx: &mut Context, answers: &mut Answers, file: PathBuf) -> Vec<Effect> {
         *self = Self::default();
-        importing::open_cluster(cx, file)
+        importing::open_cluster(cx, answers, file)
     }
 
     fn start(&mut self, job: ImportJob) -> Vec<Effect> {
@@ -134,10 +140,10 @@ impl Import {
     }
 }
 
-impl Form for Import {
+impl Form<Answers> for Import {
     type Id = Control;
 
-    fn controls(&self, _: &Context) -> Controls<Control> {
+    fn controls(&self, _: &Context, _: &Answers) -> Controls<Control> {
         let controls = Controls::new();
         let controls = match &self.stage {
             Stage::Asking => controls
@@ -164,7 +170,12 @@ impl Form for Import {
         &self.focus
     }
 
-    fn field<'a>(&'a mut self, _: &'a mut Context, id: &Control) -> Option<&'a mut Field> {
+    fn field<'a>(
+        &'a mut self,
+        _: &'a mut Context,
+        _: &'a mut Answers,
+        id: &Control,
+    ) -> Option<&'a mut Field> {
         match id {
             // Text typed during the search is meant for a prompt that has not appeared yet.
             _ if self.running.is_some() => None,
@@ -174,11 +185,16 @@ impl Form for Import {
         }
     }
 
-    fn on_enter(&mut self, _: &mut Context, _: &Control) -> Option<Vec<Effect>> {
+    fn on_enter(&mut self, _: &mut Context, _: &mut Answers, _: &Control) -> Option<Vec<Effect>> {
         self.running.is_some().then(Vec::new)
     }
 
-    fn commit(&mut self, _: &mut Context, id: &Control) -> Result<Vec<Effect>, String> {
+    fn commit(
+        &mut self,
+        _: &mut Context,
+        _: &mut Answers,
+        id: &Control,
+    ) -> Result<Vec<Effect>, String> {
         match id {
             Control::Machine if !self.machine.text().is_empty() => {
                 parse_machine(self.machine.text())?;
@@ -191,7 +207,7 @@ impl Form for Import {
         }
     }
 
-    fn activate(&mut self, cx: &mut Context, id: &Control) -> Vec<Effect> {
+    fn activate(&mut self, cx: &mut Context, answers: &mut Answers, id: &Control) -> Vec<Effect> {
         match &self.stage {
             _ if self.running.is_some() => Vec::new(),
             Stage::Asking => self.discover(),
@@ -201,9 +217,9 @@ impl Form for Import {
                 self.focus.set(Control::Folder);
                 Vec::new()
             }
-            Stage::Exists { file, .. } => self.open(cx, file.clone()),
+            Stage::Exists { file, .. } => self.open(cx, answers, file.clone()),
             Stage::Found(_) => {
-                let copy_keys = self.selected_entry(cx) == Some(Control::CopyKeys);
+                let copy_keys = self.selected_entry(cx, answers) == Some(Control::CopyKeys);
                 self.start(ImportJob::Save { copy_keys })
             }
             Stage::Saved(_) => {
@@ -217,8 +233,8 @@ impl Form for Import {
     }
 }
 
-impl Page for Import {
-    fn question(&self, _: &Context) -> Option<Question> {
+impl Page<Answers> for Import {
+    fn question(&self, _: &Context, _: &Answers) -> Option<Question> {
         Some(match &self.stage {
             Stage::Asking => Question::new("Where does the cluster run?")
                 .detail("Any machine whose member is up, as you would give it to ssh."),
@@ -233,8 +249,8 @@ impl Page for Import {
         })
     }
 
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let (enter, tab) = match (&self.stage, self.focused(cx)) {
+    fn key_hints(&self, cx: &Context, answers: &Answers) -> Vec<KeyHint> {
+        let (enter, tab) = match (&self.stage, self.focused(cx, answers)) {
             (_, Some(Control::Machine)) => ("next", "field"),
             (_, Some(Control::Folder)) => ("find the cluster", "complete"),
             (Stage::Found(_), _) => ("save", "buttons"),
@@ -256,7 +272,7 @@ impl Page for Import {
         hints
     }
 
-    fn status_line(&self, _: &Context) -> String {
+    fn status_line(&self, _: &Context, _: &Answers) -> String {
         match (&self.stage, &self.running) {
             (Stage::Asking, Some(_)) => "Checking the machines with read-only commands.",
             (_, Some(_)) => "Saving, and asking the members.",
@@ -270,7 +286,12 @@ impl Page for Import {
         .to_owned()
     }
 
-    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        _: &mut Context,
+        _: &mut Answers,
+        command: Command,
+    ) -> Vec<Effect> {
         match (command, &self.stage) {
             (Command::Quit | Command::Interrupt, _) => return vec![Effect::Exit(Exit::Quit)],
             (Command::Back, Stage::Asking) if self.running.is_some() => {
@@ -286,24 +307,38 @@ impl Page for Import {
         Vec::new()
     }
 
-    fn enter_changes_machines(&self, cx: &Context) -> bool {
-        self.focused(cx).is_some() && self.selected_entry(cx) == Some(Control::CopyKeys)
+    fn enter_changes_machines(&self, cx: &Context, answers: &Answers) -> bool {
+        self.focused(cx, answers).is_some()
+            && self.selected_entry(cx, answers) == Some(Control::CopyKeys)
     }
 
-    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
+    fn on_open(&mut self, _: &mut Context, _: &mut Answers) -> Vec<Effect> {
         self.focus.reset();
         Vec::new()
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    fn draw(
+        &self,
+        cx: &Context,
+        answers: &Answers,
+        theme: &Theme,
+        parts: &Parts,
+        buf: &mut Buffer,
+    ) {
+        view::draw(self, cx, answers, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-        view::draw_why(self, cx, theme, writer);
+    fn draw_sidebar(
+        &self,
+        cx: &Context,
+        answers: &Answers,
+        theme: &Theme,
+        writer: &mut RowWriter<'_>,
+    ) {
+        view::draw_why(self, cx, answers, theme, writer);
     }
 
-    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+    fn breadcrumbs(&self, _: &Context, _: &Answers) -> Vec<(StepStatus, &'static str)> {
         let current = match self.stage {
             Stage::Asking | Stage::Exists { .. } => 0,
             Stage::Found(_) => 1,

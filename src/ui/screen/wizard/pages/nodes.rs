@@ -20,7 +20,10 @@ use crate::{
             field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
             theme::Theme,
         },
-        wizard::answers::nodes::{self, Row, RowId},
+        wizard::{
+            Answers,
+            answers::nodes::{self, Row, RowId},
+        },
     },
 };
 
@@ -39,53 +42,58 @@ pub struct Nodes {
 }
 
 impl Nodes {
-    fn selected<'a>(&self, cx: &'a Context) -> Option<(&'a Row, Part)> {
-        let Id::Field(id, part) = self.focused(cx)? else { return None };
-        Some((cx.answers.nodes.row(id)?, part))
+    fn selected<'a>(&self, cx: &'a Context, answers: &'a Answers) -> Option<(&'a Row, Part)> {
+        let Id::Field(id, part) = self.focused(cx, answers)? else { return None };
+        Some((answers.nodes.row(id)?, part))
     }
 
     /// The text with which Enter would replace a typo in the selected field.
-    fn correction(&self, cx: &Context) -> Option<String> {
-        let (row, part) = self.selected(cx).filter(|(row, _)| !row.is_edited())?;
-        cx.answers.nodes.problem(row).filter(|problem| problem.part == part)?.correction
+    fn correction(&self, cx: &Context, answers: &Answers) -> Option<String> {
+        let (row, part) = self.selected(cx, answers).filter(|(row, _)| !row.is_edited())?;
+        answers.nodes.problem(row).filter(|problem| problem.part == part)?.correction
     }
 
     /// Tries the changed rows, and selects the next field that needs the user.
-    fn go_to_open_field(&mut self, cx: &mut Context) -> Vec<Effect> {
-        let id = open_field(cx);
+    fn go_to_open_field(&mut self, cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+        let id = open_field(answers);
         self.focus.set(id);
-        let mut effects = self.on_select(cx, &id);
-        effects.extend(nodes::start_logins(cx));
+        let mut effects = self.on_select(cx, answers, &id);
+        effects.extend(nodes::start_logins(answers));
         effects
     }
 
     /// Adds a pasted list below the other rows.
-    fn add_list(&mut self, cx: &mut Context, list: Result<MachineList, String>) -> Vec<Effect> {
-        if let Some(Id::Field(id, part)) = self.focused(cx) {
-            nodes::accept(cx, id, part);
+    fn add_list(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        list: Result<MachineList, String>,
+    ) -> Vec<Effect> {
+        if let Some(Id::Field(id, part)) = self.focused(cx, answers) {
+            nodes::accept(answers, id, part);
         }
 
-        let state = &mut cx.answers.nodes;
+        let state = &mut answers.nodes;
         if let Err(cause) = list.and_then(|list| state.insert(state.last_row(), list)) {
             state.notes = vec![format!("Nothing pasted. {cause}")];
         }
-        nodes::suggest_cluster_name(cx);
-        self.go_to_open_field(cx)
+        nodes::suggest_cluster_name(answers);
+        self.go_to_open_field(cx, answers)
     }
 }
 
 /// The first field with a mistake, or else the empty line.
-fn open_field(cx: &Context) -> Id {
-    match cx.answers.nodes.first_problem() {
+fn open_field(answers: &Answers) -> Id {
+    match answers.nodes.first_problem() {
         Some((id, problem)) => Id::Field(id, problem.part),
-        None => Id::Field(cx.answers.nodes.last_row(), Part::Line),
+        None => Id::Field(answers.nodes.last_row(), Part::Line),
     }
 }
 
 /// A cleared row disappears when the focus leaves it. Its field moves to the empty last row, where
 /// Ctrl-Y can still restore the text.
-fn keep_removed_line(cx: &mut Context, focus: Id) {
-    let state = &mut cx.answers.nodes;
+fn keep_removed_line(cx: &mut Context, answers: &mut Answers, focus: Id) {
+    let state = &mut answers.nodes;
     let mut blank = Vec::new();
     for row in state.rows() {
         if row.is_blank() {
@@ -105,82 +113,98 @@ fn keep_removed_line(cx: &mut Context, focus: Id) {
     }
 }
 
-impl Form for Nodes {
+impl Form<Answers> for Nodes {
     type Id = Id;
 
-    fn controls(&self, cx: &Context) -> Controls<Id> {
+    fn controls(&self, _: &Context, answers: &Answers) -> Controls<Id> {
         let mut controls = Controls::new();
-        for row in cx.answers.nodes.rows() {
+        for row in answers.nodes.rows() {
             let parts = [Part::Line, Part::Name, Part::Address];
             let count = if row.is_blank() { 1 } else { parts.len() };
             controls = controls
                 .field_row(parts.into_iter().take(count).map(|part| Id::Field(row.id, part)));
         }
-        controls.button(Id::Continue, "Continue").help().back().initial(open_field(cx))
+        controls.button(Id::Continue, "Continue").help().back().initial(open_field(answers))
     }
 
     fn focus(&self) -> &Focus<Id> {
         &self.focus
     }
 
-    fn field<'a>(&'a mut self, cx: &'a mut Context, id: &Id) -> Option<&'a mut Field> {
+    fn field<'a>(
+        &'a mut self,
+        _: &'a mut Context,
+        answers: &'a mut Answers,
+        id: &Id,
+    ) -> Option<&'a mut Field> {
         let Id::Field(id, part) = *id else { return None };
-        Some(cx.answers.nodes.row_mut(id)?.field_mut(part))
+        Some(answers.nodes.row_mut(id)?.field_mut(part))
     }
 
     /// Tries a failed row again. In a field with a mistake, corrects it and goes to the next one.
-    fn on_enter(&mut self, cx: &mut Context, field: &Id) -> Option<Vec<Effect>> {
+    fn on_enter(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        field: &Id,
+    ) -> Option<Vec<Effect>> {
         let Id::Field(id, part) = *field else { return None };
-        let state = &mut cx.answers.nodes;
+        let state = &mut answers.nodes;
         state.forget_failure(id);
         state.problem(state.row(id)?).filter(|problem| problem.part == part)?;
 
-        if let Some(text) = self.correction(cx) {
-            self.field(cx, field)?.set(&text);
+        if let Some(text) = self.correction(cx, answers) {
+            self.field(cx, answers, field)?.set(&text);
         }
-        self.commit(cx, field).ok().map(|mut effects| {
-            effects.extend(self.go_to_open_field(cx));
+        self.commit(cx, answers, field).ok().map(|mut effects| {
+            effects.extend(self.go_to_open_field(cx, answers));
             effects
         })
     }
 
-    fn commit(&mut self, cx: &mut Context, field: &Id) -> Result<Vec<Effect>, String> {
+    fn commit(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        field: &Id,
+    ) -> Result<Vec<Effect>, String> {
         let Id::Field(id, part) = *field else { return Ok(Vec::new()) };
         let is_address = |row: &Row, part| row.field(part).text().parse::<Address>().is_ok();
-        let row = cx.answers.nodes.row(id);
+        let row = answers.nodes.row(id);
         let may_be_list =
             row.is_some_and(|row| is_address(row, Part::Line) && is_address(row, Part::Name));
-        nodes::accept(cx, id, part);
+        nodes::accept(answers, id, part);
         // After two addresses and Tab, a third one must not be joined to the second.
-        if may_be_list && let Some(second) = self.field(cx, &Id::Field(id, Part::Address)) {
+        if may_be_list && let Some(second) = self.field(cx, answers, &Id::Field(id, Part::Address))
+        {
             second.set(&format!("{} ", second.text()));
         }
 
-        let state = &cx.answers.nodes;
+        let state = &answers.nodes;
         match state.row(id).and_then(|row| state.problem(row)) {
             Some(problem) if problem.part == part => Err(problem.message),
-            _ => Ok(nodes::start_logins(cx)),
+            _ => Ok(nodes::start_logins(answers)),
         }
     }
 
-    fn is_empty_line(&self, cx: &Context, _: &Id) -> bool {
+    fn is_empty_line(&self, cx: &Context, answers: &Answers, _: &Id) -> bool {
         // Backspace that has just cleared this line must not go on into the next machine.
-        self.selected(cx).is_some_and(|(row, _)| {
-            row.id == cx.answers.nodes.last_row() && row.field(Part::Line).is_empty()
+        self.selected(cx, answers).is_some_and(|(row, _)| {
+            row.id == answers.nodes.last_row() && row.field(Part::Line).is_empty()
         }) && !self.has_typed
     }
 
-    fn on_edit(&mut self, cx: &mut Context, _: &Id) -> Vec<Effect> {
-        cx.answers.nodes.is_waiting = false;
+    fn on_edit(&mut self, _: &mut Context, answers: &mut Answers, _: &Id) -> Vec<Effect> {
+        answers.nodes.is_waiting = false;
         self.has_typed = true;
         Vec::new()
     }
 
     /// A field takes its default when it gets the focus, so that no later result can change it.
-    fn on_select(&mut self, cx: &mut Context, field: &Id) -> Vec<Effect> {
+    fn on_select(&mut self, cx: &mut Context, answers: &mut Answers, field: &Id) -> Vec<Effect> {
         self.has_typed = false;
-        keep_removed_line(cx, *field);
-        let state = &mut cx.answers.nodes;
+        keep_removed_line(cx, answers, *field);
+        let state = &mut answers.nodes;
         state.is_waiting = false;
         let Id::Field(id, part) = *field else {
             state.drop_blank_rows(None);
@@ -189,7 +213,7 @@ impl Form for Nodes {
 
         state.drop_blank_rows(Some(id));
         let default = state.row(id).and_then(|row| state.default_text(row, part));
-        if let Some(field) = self.field(cx, field)
+        if let Some(field) = self.field(cx, answers, field)
             && part != Part::Line
             && (field.is_suggestion() || field.is_empty())
         {
@@ -198,26 +222,26 @@ impl Form for Nodes {
         Vec::new()
     }
 
-    fn activate(&mut self, cx: &mut Context, _: &Id) -> Vec<Effect> {
-        let state = &cx.answers.nodes;
+    fn activate(&mut self, cx: &mut Context, answers: &mut Answers, _: &Id) -> Vec<Effect> {
+        let state = &answers.nodes;
         if state.first_problem().is_some() || state.filled_rows().next().is_none() {
-            return self.go_to_open_field(cx);
+            return self.go_to_open_field(cx, answers);
         }
-        let mut effects = nodes::start_logins(cx);
-        effects.extend(nodes::submit(cx));
+        let mut effects = nodes::start_logins(answers);
+        effects.extend(nodes::submit(answers));
         effects
     }
 }
 
-impl Page for Nodes {
-    fn question(&self, _: &Context) -> Option<Question> {
+impl Page<Answers> for Nodes {
+    fn question(&self, _: &Context, _: &Answers) -> Option<Question> {
         let detail = "One on each line, as you would give it to ssh. Or paste any list.";
         Some(Question::new("Which machines will run etcd?").detail(detail))
     }
 
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let enter = match self.focused(cx) {
-            Some(Id::Field(..)) if self.correction(cx).is_some() => "correct",
+    fn key_hints(&self, cx: &Context, answers: &Answers) -> Vec<KeyHint> {
+        let enter = match self.focused(cx, answers) {
+            Some(Id::Field(..)) if self.correction(cx, answers).is_some() => "correct",
             Some(Id::Field(..)) => "next",
             Some(Id::Continue) => "continue",
             None => "choose",
@@ -231,21 +255,21 @@ impl Page for Nodes {
         ]
     }
 
-    fn status_line(&self, cx: &Context) -> String {
-        let state = &cx.answers.nodes;
-        if let Some(text) = self.correction(cx) {
+    fn status_line(&self, cx: &Context, answers: &Answers) -> String {
+        let state = &answers.nodes;
+        if let Some(text) = self.correction(cx, answers) {
             return format!("Enter changes it to {text}.");
         }
 
         let total = state.filled_rows().count();
-        let hint = match self.selected(cx) {
+        let hint = match self.selected(cx, answers) {
             _ if state.is_waiting => "quorate continues as soon as it has the addresses.",
             Some((_, Part::Name)) => {
                 "The member gets the machine's host name, unless you type another."
             }
             Some((_, Part::Address)) => "The other members reach this one at this address.",
             _ if total == 0 => "For example: db1.example.org, admin@192.0.2.12:2222, or db[1-3].",
-            Some((row, _)) if row.id != state.last_row() => line_hint(cx, row),
+            Some((row, _)) if row.id != state.last_row() => line_hint(answers, row),
             _ if state.first_problem().is_some() => "Correct the marked line to continue.",
             Some(_) if total == 1 => "Enter on the empty line continues with this one.",
             Some(_) => {
@@ -256,8 +280,13 @@ impl Page for Nodes {
         hint.to_owned()
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        cx.answers.nodes.is_waiting = false;
+    fn handle_command(
+        &mut self,
+        _: &mut Context,
+        answers: &mut Answers,
+        command: Command,
+    ) -> Vec<Effect> {
+        answers.nodes.is_waiting = false;
         match command {
             Command::Back => vec![Effect::Open(Destination::Previous)],
             Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
@@ -265,16 +294,31 @@ impl Page for Nodes {
         }
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(self, cx, theme, &mut RowWriter::new(parts.body, buf));
+    fn draw(
+        &self,
+        cx: &Context,
+        answers: &Answers,
+        theme: &Theme,
+        parts: &Parts,
+        buf: &mut Buffer,
+    ) {
+        view::draw(self, cx, answers, theme, &mut RowWriter::new(parts.body, buf));
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        sidebar::paragraphs(writer, &why::lines(cx, self.selected(cx).map(|(row, _)| row)));
+    fn draw_sidebar(&self, cx: &Context, answers: &Answers, _: &Theme, writer: &mut RowWriter<'_>) {
+        sidebar::paragraphs(
+            writer,
+            &why::lines(answers, self.selected(cx, answers).map(|(row, _)| row)),
+        );
     }
 
     /// Takes lists and whole lines. Anything shorter belongs at the cursor.
-    fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
+    fn on_paste(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        text: &str,
+    ) -> Option<Vec<Effect>> {
         let lists = machine_list::parse_lists(text, Choice::LISTS.len());
         if !lists.is_empty() {
             cx.dialogs
@@ -285,7 +329,7 @@ impl Page for Nodes {
         let list = machine_list::parse(text).map_err(String::from);
         let is_list =
             text.trim().contains('\n') || list.as_ref().is_ok_and(|list| list.entries.len() > 1);
-        let is_for_field = match self.selected(cx) {
+        let is_for_field = match self.selected(cx, answers) {
             Some((_, Part::Address)) if nodes::address_list(text).is_some() => true,
             Some((row, _)) => {
                 let is_whole_line = row.is_blank() && !row.is_edited() && text.ends_with('\n');
@@ -293,21 +337,30 @@ impl Page for Nodes {
             }
             None => false,
         };
-        (!is_for_field).then(|| self.add_list(cx, list))
+        (!is_for_field).then(|| self.add_list(cx, answers, list))
     }
 
-    fn on_answer(&mut self, cx: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+    fn on_answer(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        kind: DialogKind,
+        choice: Choice,
+    ) -> Vec<Effect> {
         let (DialogKind::PastedLists(lists), Choice::List(index)) = (kind, choice) else {
             return Vec::new();
         };
-        lists.into_iter().nth(index).map_or_else(Vec::new, |(_, list)| self.add_list(cx, Ok(list)))
+        lists
+            .into_iter()
+            .nth(index)
+            .map_or_else(Vec::new, |(_, list)| self.add_list(cx, answers, Ok(list)))
     }
 }
 
-fn line_hint(cx: &Context, row: &Row) -> &'static str {
+fn line_hint(answers: &Answers, row: &Row) -> &'static str {
     if row.field(Part::Line).is_empty() {
         "An empty line is left out. After Ctrl-U, Ctrl-Y brings the text back."
-    } else if cx.answers.nodes.connect_error(row).is_some() {
+    } else if answers.nodes.connect_error(row).is_some() {
         "Enter tries again. To remove the machine, clear its line with Ctrl-U."
     } else {
         "To remove the machine, clear its line with Ctrl-U."

@@ -16,9 +16,12 @@ use crate::{
             field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel,
             row_writer::RowWriter, theme::Theme,
         },
-        wizard::answers::{
-            etcd::{self, Setting, version},
-            nodes,
+        wizard::{
+            Answers,
+            answers::{
+                etcd::{self, Setting, version},
+                nodes,
+            },
         },
     },
 };
@@ -39,23 +42,23 @@ pub(crate) enum Item {
 }
 
 impl Settings {
-    fn setting(&self, cx: &Context) -> Option<Setting> {
-        if let Item::Field(setting) = self.focused(cx)? { Some(setting) } else { None }
+    fn setting(&self, cx: &Context, answers: &Answers) -> Option<Setting> {
+        if let Item::Field(setting) = self.focused(cx, answers)? { Some(setting) } else { None }
     }
 
-    fn close(&mut self, cx: &mut Context) -> Vec<Effect> {
+    fn close(&mut self, answers: &mut Answers) -> Vec<Effect> {
         let mut effects = vec![Effect::Open(Destination::Page(PageId::Etcd))];
-        if Setting::DataDir.check(cx).is_ok() && take(&mut self.has_new_data_dir) {
-            effects.extend(nodes::retry_logins(cx));
+        if Setting::DataDir.check(answers).is_ok() && take(&mut self.has_new_data_dir) {
+            effects.extend(nodes::retry_logins(answers));
         }
         effects
     }
 }
 
-impl Form for Settings {
+impl Form<Answers> for Settings {
     type Id = Item;
 
-    fn controls(&self, _: &Context) -> Controls<Item> {
+    fn controls(&self, _: &Context, _: &Answers) -> Controls<Item> {
         let fields =
             Setting::ALL.into_iter().map(Item::Field).fold(Controls::new(), Controls::field);
         fields.button(Item::Continue, "Continue").help().back()
@@ -65,46 +68,56 @@ impl Form for Settings {
         &self.focus
     }
 
-    fn field<'a>(&'a mut self, cx: &'a mut Context, item: &Item) -> Option<&'a mut Field> {
+    fn field<'a>(
+        &'a mut self,
+        _: &'a mut Context,
+        answers: &'a mut Answers,
+        item: &Item,
+    ) -> Option<&'a mut Field> {
         let Item::Field(setting) = item else { return None };
-        Some(cx.answers.etcd.field_mut(*setting))
+        Some(answers.etcd.field_mut(*setting))
     }
 
-    fn on_edit(&mut self, cx: &mut Context, item: &Item) -> Vec<Effect> {
+    fn on_edit(&mut self, _: &mut Context, answers: &mut Answers, item: &Item) -> Vec<Effect> {
         self.has_new_data_dir |= *item == Item::Field(Setting::DataDir);
-        cx.answers.etcd.update_defaults();
+        answers.etcd.update_defaults();
         Vec::new()
     }
 
-    fn commit(&mut self, cx: &mut Context, item: &Item) -> Result<Vec<Effect>, String> {
+    fn commit(
+        &mut self,
+        _: &mut Context,
+        answers: &mut Answers,
+        item: &Item,
+    ) -> Result<Vec<Effect>, String> {
         if let Item::Field(setting) = item {
-            setting.check(cx)?;
+            setting.check(answers)?;
         }
         Ok(Vec::new())
     }
 
-    fn activate(&mut self, cx: &mut Context, _: &Item) -> Vec<Effect> {
-        match Setting::first_error(cx) {
-            Some((setting, message)) => etcd::reject(cx, setting, message),
-            None => self.close(cx),
+    fn activate(&mut self, _: &mut Context, answers: &mut Answers, _: &Item) -> Vec<Effect> {
+        match Setting::first_error(answers) {
+            Some((setting, message)) => etcd::reject(answers, setting, message),
+            None => self.close(answers),
         }
     }
 }
 
-impl Page for Settings {
-    fn question(&self, _: &Context) -> Option<Question> {
+impl Page<Answers> for Settings {
+    fn question(&self, _: &Context, _: &Answers) -> Option<Question> {
         Some(Question::new("Which settings do you want to change?"))
     }
 
-    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
-        let is_wrong = |setting: &Setting| cx.answers.etcd.field(*setting).error.is_some();
+    fn on_open(&mut self, _: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+        let is_wrong = |setting: &Setting| answers.etcd.field(*setting).error.is_some();
         self.focus
             .set(Item::Field(Setting::ALL.into_iter().find(is_wrong).unwrap_or(Setting::Name)));
         Vec::new()
     }
 
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let is_last = matches!(self.setting(cx), None | Some(Setting::Backups));
+    fn key_hints(&self, cx: &Context, answers: &Answers) -> Vec<KeyHint> {
+        let is_last = matches!(self.setting(cx, answers), None | Some(Setting::Backups));
         vec![
             KeyHint::new(&[Command::Enter], if is_last { "continue" } else { "next" }),
             KeyHint::arrows_up_down("field"),
@@ -112,11 +125,11 @@ impl Page for Settings {
         ]
     }
 
-    fn status_line(&self, cx: &Context) -> String {
-        let hint = match self.setting(cx) {
+    fn status_line(&self, cx: &Context, answers: &Answers) -> String {
+        let hint = match self.setting(cx, answers) {
             Some(Setting::Name) => "What you call the cluster. The folder and the token follow it.",
             Some(Setting::Folder) => "The folder for cluster.toml, on this computer.",
-            Some(Setting::Token) => match etcd::predict_ids(cx) {
+            Some(Setting::Token) => match etcd::predict_ids(answers) {
                 Some(ids) => &format!(
                     "A word that tells clusters apart. The cluster ID will be {}.",
                     ids.cluster
@@ -129,7 +142,7 @@ impl Page for Settings {
                 releases::RECOMMENDED,
                 version::PACKAGE
             ),
-            Some(Setting::Source) if version::release(&cx.answers.etcd) == Ok(None) => {
+            Some(Setting::Source) if version::release(&answers.etcd) == Ok(None) => {
                 "Not needed for the package."
             }
             Some(Setting::Source) => {
@@ -141,23 +154,35 @@ impl Page for Settings {
         hint.to_owned()
     }
 
-    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        _: &mut Context,
+        answers: &mut Answers,
+        command: Command,
+    ) -> Vec<Effect> {
         match command {
-            Command::Back => self.close(cx),
+            Command::Back => self.close(answers),
             Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
             _ => Vec::new(),
         }
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        let form = FormView::new(self, cx, theme).label_width(LABEL_WIDTH);
+    fn draw(
+        &self,
+        cx: &Context,
+        answers: &Answers,
+        theme: &Theme,
+        parts: &Parts,
+        buf: &mut Buffer,
+    ) {
+        let form = FormView::new(self, cx, answers, theme).label_width(LABEL_WIDTH);
         let fields = |writer: &mut RowWriter<'_>| {
             for setting in Setting::ALL {
                 form.field(
                     writer,
                     &Item::Field(setting),
                     label(setting),
-                    cx.answers.etcd.field(setting),
+                    answers.etcd.field(setting),
                 );
             }
         };
@@ -170,11 +195,12 @@ impl Page for Settings {
         ));
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+    fn draw_sidebar(&self, cx: &Context, answers: &Answers, _: &Theme, writer: &mut RowWriter<'_>) {
         // A button has nothing to explain, so Help is about the field that was left for it.
-        let last_field = self.located(cx).outline.field.and_then(|index| Setting::ALL.get(index));
+        let last_field =
+            self.located(cx, answers).outline.field.and_then(|index| Setting::ALL.get(index));
         if let Some(setting) = last_field {
-            sidebar::paragraphs(writer, &explain(*setting, cx));
+            sidebar::paragraphs(writer, &explain(*setting, answers));
         }
     }
 }
@@ -191,13 +217,13 @@ fn label(setting: Setting) -> &'static str {
     }
 }
 
-fn explain(setting: Setting, cx: &Context) -> Vec<String> {
+fn explain(setting: Setting, answers: &Answers) -> Vec<String> {
     let text = match setting {
         Setting::Name => "Commands find the cluster by this name, as in `quorate status NAME`.",
         Setting::Folder => {
             "This folder gets cluster.toml and the certificates. You need it for every later change."
         }
-        Setting::Token => return explain_token(cx),
+        Setting::Token => return explain_token(answers),
         Setting::DataDir => {
             "Every write waits for the disk. Another program that keeps the disk busy slows down \
              the cluster."
@@ -223,13 +249,13 @@ fn explain(setting: Setting, cx: &Context) -> Vec<String> {
     text.lines().map(str::to_owned).collect()
 }
 
-fn explain_token(cx: &Context) -> Vec<String> {
+fn explain_token(answers: &Answers) -> Vec<String> {
     let mut lines = vec![
         "etcd calculates every ID from the token and the addresses. If two clusters share both, \
          their members can mistake each other for their own."
             .to_owned(),
     ];
-    if let Some(identity) = etcd::predict_ids(cx) {
+    if let Some(identity) = etcd::predict_ids(answers) {
         lines.extend([String::new(), "With this token, the IDs will be".to_owned()]);
         lines.extend(identity.members.iter().map(|(name, id)| format!("  {id}  {name}")));
     }

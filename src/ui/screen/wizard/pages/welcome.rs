@@ -9,6 +9,7 @@ use ratatui::buffer::Buffer;
 
 use crate::{
     app::{cluster_list::Folder, known_clusters::ClusterSummary},
+    logic::student::Student,
     pki::Verdict,
     runtime::practice::{self, Check},
     ui::screen::{
@@ -21,7 +22,7 @@ use crate::{
         kit::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
-        wizard::{answers::draft::Draft, menu_item::MenuItem},
+        wizard::{Answers, answers::draft::Draft, menu_item::MenuItem},
     },
 };
 
@@ -38,6 +39,10 @@ pub struct Welcome {
     pub practice_pending: bool,
     /// The command line has set the practice cluster's token, so no name is asked for.
     pub has_token: bool,
+    /// How many practice machines exist, or the command line or the course asks for.
+    pub machines: Option<usize>,
+    /// The name to build practice machines for.
+    pub student: Option<Student>,
 }
 
 impl Welcome {
@@ -60,13 +65,13 @@ impl Welcome {
         choices
     }
 
-    pub fn selected(&self, cx: &Context) -> Option<MenuItem> {
-        self.selected_entry(cx)
+    pub fn selected(&self, cx: &Context, answers: &Answers) -> Option<MenuItem> {
+        self.selected_entry(cx, answers)
     }
 
     /// Selects a choice, if it is offered.
-    pub fn select(&self, cx: &Context, item: &MenuItem) {
-        if self.controls(cx).index_of(item).is_some() {
+    pub fn select(&self, cx: &Context, answers: &Answers, item: &MenuItem) {
+        if self.controls(cx, answers).index_of(item).is_some() {
             self.focus.set(item.clone());
         }
     }
@@ -91,15 +96,15 @@ impl Welcome {
         self.known.iter().find(|cluster| cluster.file == file)
     }
 
-    fn selected_cluster(&self, cx: &Context) -> Option<&ClusterSummary> {
-        let MenuItem::KnownCluster(file) = self.selected(cx)? else { return None };
+    fn selected_cluster(&self, cx: &Context, answers: &Answers) -> Option<&ClusterSummary> {
+        let MenuItem::KnownCluster(file) = self.selected(cx, answers)? else { return None };
         self.cluster(&file)
     }
 
     /// Whether the selected choice is a real cluster, whose operator needs no lesson.
-    fn is_about_production(&self, cx: &Context) -> bool {
-        self.selected(cx) == Some(MenuItem::Import)
-            || self.selected_cluster(cx).is_some_and(|cluster| !cluster.machines.is_lab())
+    fn is_about_production(&self, cx: &Context, answers: &Answers) -> bool {
+        self.selected(cx, answers) == Some(MenuItem::Import)
+            || self.selected_cluster(cx, answers).is_some_and(|cluster| !cluster.machines.is_lab())
     }
 
     /// The first check that keeps practice from starting.
@@ -108,9 +113,14 @@ impl Welcome {
     }
 
     /// Replaces the list, when the user returns to the page.
-    pub(crate) fn set_clusters(&mut self, cx: &Context, clusters: Vec<ClusterSummary>) {
+    pub(crate) fn set_clusters(
+        &mut self,
+        cx: &Context,
+        answers: &Answers,
+        clusters: Vec<ClusterSummary>,
+    ) {
         self.known = clusters;
-        if self.selected(cx).is_none() {
+        if self.selected(cx, answers).is_none() {
             self.focus.set(self.likeliest(None));
         }
     }
@@ -124,10 +134,15 @@ impl Welcome {
     }
 
     /// Stores the checks of this computer, and starts practice if the user is waiting for it.
-    pub(crate) fn on_host_checked(&mut self, cx: &mut Context, checks: Vec<Check>) -> Vec<Effect> {
+    pub(crate) fn on_host_checked(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        checks: Vec<Check>,
+    ) -> Vec<Effect> {
         self.checks = checks;
         if std::mem::take(&mut self.practice_pending) {
-            self.request_practice(cx)
+            self.request_practice(cx, answers)
         } else {
             Vec::new()
         }
@@ -137,13 +152,19 @@ impl Welcome {
         self.checks.iter().any(|check| check.label == practice::MACHINES_LABEL)
     }
 
+    /// How many practice machines there are, or will be.
+    pub(crate) fn machine_count(&self) -> usize {
+        const BY_DEFAULT: usize = 5;
+        self.machines.unwrap_or(BY_DEFAULT)
+    }
+
     /// Whether new machines would replace the sample of `scripts/try`.
     pub(crate) fn has_sample(&self) -> bool {
         self.checks.iter().any(|check| check.label == practice::SAMPLE_LABEL)
     }
 
     /// Starts practice. If a prerequisite is missing, shows the remedy or offers to install it.
-    fn request_practice(&mut self, cx: &mut Context) -> Vec<Effect> {
+    fn request_practice(&mut self, cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
         if self.checks.is_empty() {
             self.practice_pending = true;
             return Vec::new();
@@ -156,7 +177,7 @@ impl Welcome {
         let checks = &self.checks;
         let missing: Vec<_> = checks.iter().flat_map(|check| &check.to_install).copied().collect();
         if missing.is_empty() && self.has_machines() {
-            return start_practice(cx);
+            return start_practice(answers);
         }
         let install = Dialog::install(missing.join(", "), self.has_sample());
         cx.dialogs.push_back(install);
@@ -168,10 +189,10 @@ fn menu_item(cluster: &ClusterSummary) -> MenuItem {
     MenuItem::KnownCluster(cluster.file.clone())
 }
 
-impl Form for Welcome {
+impl Form<Answers> for Welcome {
     type Id = MenuItem;
 
-    fn controls(&self, cx: &Context) -> Controls<MenuItem> {
+    fn controls(&self, cx: &Context, _: &Answers) -> Controls<MenuItem> {
         let choices = self.choices(cx).into_iter();
         choices.fold(Controls::new(), |controls, (item, title)| controls.entry(item, title, ""))
     }
@@ -180,18 +201,23 @@ impl Form for Welcome {
         &self.focus
     }
 
-    fn activate(&mut self, cx: &mut Context, item: &MenuItem) -> Vec<Effect> {
+    fn activate(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        item: &MenuItem,
+    ) -> Vec<Effect> {
         match item {
             MenuItem::OwnServers => vec![Effect::Open(Destination::Next)],
             MenuItem::Import => vec![Effect::Open(Destination::Page(PageId::Import))],
-            MenuItem::Practice => self.request_practice(cx),
+            MenuItem::Practice => self.request_practice(cx, answers),
             MenuItem::ResumeDraft => {
                 // The draft's row goes away, and this one leads to its answers from now on.
                 self.focus.set(MenuItem::OwnServers);
-                self.unfinished.take().map(|draft| draft.restore(cx)).unwrap_or_default()
+                self.unfinished.take().map(|draft| draft.restore(cx, answers)).unwrap_or_default()
             }
             item => {
-                cx.menu_choice = Some(match self.selected_cluster(cx) {
+                answers.menu_choice = Some(match self.selected_cluster(cx, answers) {
                     Some(ClusterSummary { folder: Folder::Deleted, name, .. }) => {
                         MenuItem::Forget(name.clone())
                     }
@@ -202,15 +228,15 @@ impl Form for Welcome {
         }
     }
 
-    fn on_select(&mut self, _: &mut Context, _: &MenuItem) -> Vec<Effect> {
+    fn on_select(&mut self, _: &mut Context, _: &mut Answers, _: &MenuItem) -> Vec<Effect> {
         self.practice_pending = false;
         Vec::new()
     }
 }
 
-impl Page for Welcome {
-    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let label = match (self.selected(cx), self.selected_cluster(cx)) {
+impl Page<Answers> for Welcome {
+    fn key_hints(&self, cx: &Context, answers: &Answers) -> Vec<KeyHint> {
+        let label = match (self.selected(cx, answers), self.selected_cluster(cx, answers)) {
             (_, Some(ClusterSummary { folder: Folder::Deleted, .. })) => "forget",
             (_, Some(ClusterSummary { unfinished: true, .. }))
             | (Some(MenuItem::ResumeDraft), _) => "continue",
@@ -227,18 +253,23 @@ impl Page for Welcome {
         ]
     }
 
-    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
+    fn handle_command(
+        &mut self,
+        _: &mut Context,
+        _: &mut Answers,
+        command: Command,
+    ) -> Vec<Effect> {
         match command {
             Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
             _ => Vec::new(),
         }
     }
 
-    fn status_line(&self, cx: &Context) -> String {
-        if let Some(cluster) = self.selected_cluster(cx) {
+    fn status_line(&self, cx: &Context, answers: &Answers) -> String {
+        if let Some(cluster) = self.selected_cluster(cx, answers) {
             return describe_opening(cluster).to_owned();
         }
-        match self.selected(cx) {
+        match self.selected(cx, answers) {
             Some(MenuItem::Practice) if self.practice_pending => {
                 "Checking this computer first. Practice starts right after.".to_owned()
             }
@@ -253,20 +284,27 @@ impl Page for Welcome {
         }
     }
 
-    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    fn draw(
+        &self,
+        cx: &Context,
+        answers: &Answers,
+        theme: &Theme,
+        parts: &Parts,
+        buf: &mut Buffer,
+    ) {
+        view::draw(self, cx, answers, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn sidebar_title(&self, cx: &Context) -> String {
-        if self.is_about_production(cx) { "Why" } else { "Why an odd number?" }.to_owned()
+    fn sidebar_title(&self, cx: &Context, answers: &Answers) -> String {
+        if self.is_about_production(cx, answers) { "Why" } else { "Why an odd number?" }.to_owned()
     }
 
-    fn has_picture(&self, cx: &Context) -> bool {
-        !self.is_about_production(cx)
+    fn has_picture(&self, cx: &Context, answers: &Answers) -> bool {
+        !self.is_about_production(cx, answers)
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
-        if self.is_about_production(cx) {
+    fn draw_sidebar(&self, cx: &Context, answers: &Answers, _: &Theme, writer: &mut RowWriter<'_>) {
+        if self.is_about_production(cx, answers) {
             writer.paragraph(
                 "A cluster's page shows its health, and offers repairs, changes and backups.",
             );
@@ -275,18 +313,24 @@ impl Page for Welcome {
         }
     }
 
-    fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
+    fn on_answer(
+        &mut self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        _: DialogKind,
+        choice: Choice,
+    ) -> Vec<Effect> {
         match choice {
             Choice::Install if !self.has_token && !self.has_machines() => {
                 cx.dialogs.push_front(Dialog::student(None));
                 Vec::new()
             }
-            Choice::Install | Choice::Submit => start_practice(cx),
+            Choice::Install | Choice::Submit => start_practice(answers),
             _ => Vec::new(),
         }
     }
 
-    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+    fn breadcrumbs(&self, _: &Context, _: &Answers) -> Vec<(StepStatus, &'static str)> {
         vec![(StepStatus::Current, "Welcome")]
     }
 }
@@ -305,7 +349,7 @@ fn describe_opening(cluster: &ClusterSummary) -> &'static str {
 }
 
 /// Closes the screen, so that the caller builds the practice machines.
-pub(crate) fn start_practice(cx: &mut Context) -> Vec<Effect> {
-    cx.menu_choice = Some(MenuItem::Practice);
+pub(crate) fn start_practice(answers: &mut Answers) -> Vec<Effect> {
+    answers.menu_choice = Some(MenuItem::Practice);
     vec![Effect::Exit(Exit::MenuChoice)]
 }

@@ -8,7 +8,7 @@ use crate::{
     event::words::count,
     logic::steps::backup::status::BackupEntry,
     ui::screen::{
-        cluster::live::backups,
+        cluster::{Live, live::backups},
         frame::{Context, Form, form::view::FormView, names},
         kit::{
             panel::{Emphasis, FRAME_COLUMNS, Panel},
@@ -24,25 +24,31 @@ const NOTE_WIDTH: usize = 15;
 /// The width of a row without its WHERE column, in cells: pointer, age, size and note.
 const FIXED_WIDTH: usize = 2 + 10 + 9 + 2 + NOTE_WIDTH;
 
-pub(super) fn draw(page: &Backups, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let listing = backups::listing(cx);
+pub(super) fn draw(
+    page: &Backups,
+    cx: &Context,
+    live: &Live,
+    theme: &Theme,
+    mut writer: RowWriter<'_>,
+) {
+    let listing = backups::listing(cx, live);
     if let Some(warning) = listing.and_then(|(status, _)| status.warning()) {
         draw_warning(&warning, theme, &mut writer);
     }
 
-    let form = FormView::new(page, cx, theme);
-    let footer = footer(page, cx, theme, writer.width().saturating_sub(FRAME_COLUMNS.into()));
-    let header_rows = usize::from(!entries(cx).is_empty());
-    let rows = page.controls(cx).outline.entries().count() + header_rows + footer.len();
+    let form = FormView::new(page, cx, live, theme);
+    let footer = footer(page, cx, live, theme, writer.width().saturating_sub(FRAME_COLUMNS.into()));
+    let header_rows = usize::from(!entries(cx, live).is_empty());
+    let rows = page.controls(cx, live).outline.entries().count() + header_rows + footer.len();
     let summary =
-        if listing.is_some() { count(entries(cx).len(), "backup") } else { String::new() };
+        if listing.is_some() { count(entries(cx, live).len(), "backup") } else { String::new() };
     let panel = Panel::new("Backups").summary(summary).active(form.is_active());
 
     let mut list = panel.around(theme, &mut writer, rows);
     for id in [Control::RestoreNewest, Control::Take, Control::Schedule] {
         form.entry(&mut list, &id, TITLE_WIDTH);
     }
-    draw_table(page, cx, theme, footer.len(), &mut list);
+    draw_table(page, cx, live, theme, footer.len(), &mut list);
     list.lines(footer);
 }
 
@@ -56,12 +62,13 @@ fn draw_warning(warning: &str, theme: &Theme, writer: &mut RowWriter<'_>) {
 fn draw_table(
     page: &Backups,
     cx: &Context,
+    live: &Live,
     theme: &Theme,
     footer_rows: usize,
     writer: &mut RowWriter<'_>,
 ) {
-    let Some((_, now)) = backups::listing(cx) else { return };
-    let entries = entries(cx);
+    let Some((_, now)) = backups::listing(cx, live) else { return };
+    let entries = entries(cx, live);
     if entries.is_empty() {
         return;
     }
@@ -71,8 +78,8 @@ fn draw_table(
         widest.unwrap_or_default().min(writer.width().saturating_sub(FIXED_WIDTH)).max(5);
     writer.line(theme.muted(format!("  {:>8}  {:>7}  WHERE", "AGE", "SIZE")));
 
-    let form = FormView::new(page, cx, theme);
-    let selected = page.selected_entry(cx);
+    let form = FormView::new(page, cx, live, theme);
+    let selected = page.selected_entry(cx, live);
     let index = entries
         .iter()
         .position(|entry| matches!(&selected, Some(Control::Backup(backup)) if backup == entry));
@@ -91,8 +98,14 @@ fn draw_table(
 }
 
 /// The selected file's path, and the job or its result.
-fn footer(page: &Backups, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    let path = page.selected_backup(cx).map(|entry| entry.path).unwrap_or_default();
+fn footer(
+    page: &Backups,
+    cx: &Context,
+    live: &Live,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let path = page.selected_backup(cx, live).map(|entry| entry.path).unwrap_or_default();
     let mut lines = text::wrap_code(&path, width)
         .into_iter()
         .map(|row| Line::from(theme.muted(row)))

@@ -8,7 +8,7 @@ use ratatui::{
 use crate::{
     base::units,
     ui::screen::{
-        cluster::{live::vitals::Sample, widgets::facts::LABEL_WIDTH},
+        cluster::{Live, live::vitals::Sample, widgets::facts::LABEL_WIDTH},
         frame::Context,
         kit::{row_writer::RowWriter, text, theme::Theme},
     },
@@ -33,8 +33,8 @@ pub(super) enum Chart {
 
 /// The minutes that the charts span: the fewest that show the whole history. A wide panel spans
 /// more, so that a poll stays a thin bar.
-pub(super) fn minutes(cx: &Context, panel_width: usize) -> u64 {
-    let samples = cx.live.vitals.samples();
+pub(super) fn minutes(live: &Live, panel_width: usize) -> u64 {
+    let samples = live.vitals.samples();
     let history_ms = match (samples.front(), samples.back()) {
         (Some(first), Some(last)) => last.ms.saturating_sub(first.ms),
         _ => 0,
@@ -45,8 +45,8 @@ pub(super) fn minutes(cx: &Context, panel_width: usize) -> u64 {
 }
 
 /// The charts that have something to show. A healthy cluster without clients has none.
-pub(super) fn with_activity(cx: &Context) -> Vec<Chart> {
-    let any = |predicate: fn(&Sample) -> bool| cx.live.vitals.samples().iter().any(predicate);
+pub(super) fn with_activity(live: &Live) -> Vec<Chart> {
+    let any = |predicate: fn(&Sample) -> bool| live.vitals.samples().iter().any(predicate);
     let writes = any(|sample| sample.writes_per_minute > Some(0) || !sample.can_write);
     let members = any(|sample| sample.members.0 < sample.members.1);
     let is_slow = any(|sample| sample.read_us > Some(SLOW_READ_US));
@@ -103,9 +103,16 @@ impl Chart {
         }
     }
 
-    pub(super) fn draw(self, cx: &Context, theme: &Theme, rows: usize, writer: &mut RowWriter<'_>) {
+    pub(super) fn draw(
+        self,
+        cx: &Context,
+        live: &Live,
+        theme: &Theme,
+        rows: usize,
+        writer: &mut RowWriter<'_>,
+    ) {
         let width = writer.width().saturating_sub(LABEL_WIDTH + VALUE_WIDTH);
-        let columns = self.columns(cx, width);
+        let columns = self.columns(live, width);
         let peak = columns.iter().flatten().filter_map(|sample| self.value(sample)).max();
         let scale = columns.iter().flatten().map(|sample| self.min_scale(sample)).chain(peak).max();
         let scale = scale.unwrap_or(0);
@@ -121,7 +128,7 @@ impl Chart {
             let mut line = Line::from(theme.muted(text::pad_to_width(&label, LABEL_WIDTH)));
             line.extend(columns.iter().map(|sample| self.cell(*sample, row, rows, scale, theme)));
             if row == 0 {
-                line.extend([Span::raw("  "), self.current_value(cx, theme)]);
+                line.extend([Span::raw("  "), self.current_value(cx, live, theme)]);
             }
             writer.line(line);
         }
@@ -156,8 +163,8 @@ impl Chart {
     }
 
     /// The value of the newest poll, unless that poll is out of date.
-    fn current_value(self, cx: &Context, theme: &Theme) -> Span<'static> {
-        let newest = cx.live.vitals.samples().back();
+    fn current_value(self, cx: &Context, live: &Live, theme: &Theme) -> Span<'static> {
+        let newest = live.vitals.samples().back();
         let newest = newest.filter(|sample| cx.clock_ms() <= sample.ms + 2 * MAX_POLL_GAP_MS);
         match newest.map(|sample| (self.value(sample), sample.can_write)) {
             Some((Some(value), _)) => Span::raw(self.format(value)),
@@ -167,22 +174,22 @@ impl Chart {
     }
 
     /// The poll that each column shows, the oldest first.
-    fn columns(self, cx: &Context, width: usize) -> Vec<Option<&Sample>> {
-        let samples = cx.live.vitals.samples();
-        let span_ms = minutes(cx, width + LABEL_WIDTH + VALUE_WIDTH) * 60_000;
+    fn columns(self, live: &Live, width: usize) -> Vec<Option<&Sample>> {
+        let samples = live.vitals.samples();
+        let span_ms = minutes(live, width + LABEL_WIDTH + VALUE_WIDTH) * 60_000;
         let now_ms = samples.back().map_or(0, |last| last.ms);
         let time = |age: usize| now_ms.checked_sub(span_ms * age as u64 / width as u64);
 
         (0..width)
             .rev()
-            .map(|age| self.sample_between(cx, time(age + 1).unwrap_or(0), time(age)?))
+            .map(|age| self.sample_between(live, time(age + 1).unwrap_or(0), time(age)?))
             .collect()
     }
 
     /// The poll to show for a period. Of several polls, the extreme one wins: the fewest members
     /// up, or else failed writes, or else the highest value.
-    fn sample_between(self, cx: &Context, from_ms: u64, to_ms: u64) -> Option<&Sample> {
-        let samples = cx.live.vitals.samples();
+    fn sample_between(self, live: &Live, from_ms: u64, to_ms: u64) -> Option<&Sample> {
+        let samples = live.vitals.samples();
         let mut later = samples.iter().skip_while(|sample| sample.ms <= from_ms);
         let within = later.clone().take_while(|sample| sample.ms <= to_ms);
         let extreme = match self {

@@ -2,16 +2,19 @@
 
 use crate::{
     cluster::kubeadm,
-    event::{Hint, Intent},
-    logic::{findings::FixKind, run_view::cluster::ClusterHealth},
+    logic::findings::FixKind,
     ui::screen::{
         cluster::{
+            Live,
             edits::{selector, unlisted_members},
             fixes,
-            live::{self, findings, folder},
+            live::{findings, folder},
         },
-        frame::Context,
-        lab::exercise::help,
+        frame::{
+            Context, EntryId,
+            additions::{AddedEntry, Place},
+        },
+        run::polls,
     },
 };
 
@@ -25,18 +28,8 @@ pub enum ClusterAction {
     Backups,
     /// Open a shell on a member that is down.
     Shell,
-    /// Give a hint for the injected fault, then the answer.
-    Help,
     /// Show why etcd stopped.
     Log,
-    /// Stop the leader, and watch the cluster recover.
-    Drill,
-    /// Show the exercises, and which of them are done.
-    Exercises,
-    /// Save a report to hand in.
-    Report,
-    /// Cause a fault, such as the loss of the quorum.
-    InjectFault,
     /// Replay this run.
     Replay,
     /// Give an application its certificate and settings.
@@ -50,31 +43,22 @@ pub enum ClusterAction {
     /// Show the charts, and all that a small page leaves out.
     Vitals,
     Leave,
-    /// Reset a lab's machines, to do every step again.
-    StartOver,
+    /// An entry that another folder has added.
+    Added(EntryId),
 }
 
 impl ClusterAction {
-    pub fn title(self, cx: &Context) -> String {
+    pub fn title(self, cx: &Context, live: &Live) -> String {
         match self {
             Self::Fix(kind) => {
-                fixes::find(cx, kind).map(|offer| offer.title(cx)).unwrap_or_default()
+                fixes::find(cx, live, kind).map(|offer| offer.title(cx)).unwrap_or_default()
             }
             Self::Commands => "Show the commands".to_owned(),
             Self::Backups => "Backups".to_owned(),
             Self::Shell => "Shell".to_owned(),
-            Self::Help => match help::next(cx) {
-                Some(Hint::Hint) => "Hint".to_owned(),
-                _ => "Answer".to_owned(),
-            },
-            Self::StartOver => "Start over".to_owned(),
             Self::Log => "Log".to_owned(),
-            Self::Drill => "Drill".to_owned(),
-            Self::Exercises => "Exercises".to_owned(),
-            Self::Report => "Report".to_owned(),
-            Self::InjectFault => "Break something".to_owned(),
             Self::Replay => "Replay".to_owned(),
-            Self::Connect => match cx.used_for {
+            Self::Connect => match cx.inputs.used_for {
                 Some(application) => format!("Connect {application}"),
                 None => "Connect".to_owned(),
             },
@@ -86,33 +70,23 @@ impl ClusterAction {
             Self::CheckAgain => "Check again".to_owned(),
             Self::Vitals => "Vital signs".to_owned(),
             Self::Leave => "Leave".to_owned(),
+            Self::Added(id) => added(cx, id).map(|entry| entry.title).unwrap_or_default(),
         }
     }
 
     /// The sentence below the menu while this action is selected.
-    pub(super) fn description(self, cx: &Context) -> String {
+    pub(super) fn description(self, cx: &Context, live: &Live) -> String {
         let node = cx.selected().map(|node| node.plan.name.as_str()).unwrap_or_default();
         let sentence = match self {
             Self::Fix(kind) => {
-                return fixes::find(cx, kind)
+                return fixes::find(cx, live, kind)
                     .map(|offer| offer.description(cx))
                     .unwrap_or_default();
             }
             Self::Commands => "See what to run, and on which machine. Nothing is changed.",
             Self::Backups => "Save a verified snapshot, rehearse one, or restore one.",
             Self::Shell => return format!("Open a shell on {node}, with a checklist above it."),
-            Self::Help => "Get help with the exercise. The report notes it.",
             Self::Log => return format!("Follow etcd's journal on {node}."),
-            Self::Drill => "Stop the leader while a client writes, and watch the election.",
-            Self::Exercises => "See the whole course: what you have done, and what comes next.",
-            Self::Report if cx.is_lab() && cx.course.syllabus.required.questions => {
-                "Save your report as Markdown. The file has questions for you to answer."
-            }
-            Self::Report if cx.is_lab() => "Save your report as Markdown, to hand it in.",
-            Self::Report => "Save a report of this run as Markdown.",
-            Self::InjectFault => {
-                "Cause a fault on the practice machines, then find it and repair it."
-            }
             Self::Replay => "Watch this run again. No machine is contacted.",
             Self::Connect => "Give an application or Prometheus its certificate and settings.",
             Self::Remove => "This member is not in the cluster file. The plan comes first.",
@@ -122,32 +96,28 @@ impl ClusterAction {
             Self::CheckAgain => "Check everything on every machine. Nothing is changed.",
             Self::Vitals => "See latency and writes over time, and each member's version and size.",
             Self::Leave => "Close quorate. Nothing changes on the machines.",
-            Self::StartOver => "Remove etcd from the machines, to do every step again.",
+            Self::Added(id) => added(cx, id).map_or("", |entry| entry.description),
         };
         sentence.to_owned()
     }
 
-    /// Whether the action is for teaching and presenting, and so not in the first row for an
-    /// operator, or during a fault.
-    pub(super) fn is_behind_more(self, cx: &Context) -> bool {
-        (!cx.is_lab() || live::if_unhealthy(cx).is_some())
-            && matches!(self, Self::Report | Self::Drill | Self::Replay)
+    /// Whether the action is for presenting, and so not in the first row for an operator, or during
+    /// a fault.
+    pub(super) fn is_behind_more(self, cx: &Context, added: &[AddedEntry]) -> bool {
+        match self {
+            Self::Replay => !cx.is_lab() || polls::if_unhealthy(cx).is_some(),
+            _ => at(added, Place::More).contains(&self),
+        }
     }
 
     /// The key hint for Enter while this action is selected.
-    pub(super) fn enter_label(self) -> &'static str {
+    pub(super) fn enter_label(self, cx: &Context) -> &'static str {
         match self {
             Self::Fix(kind) => fixes::enter_label(kind),
             Self::Commands => "commands",
             Self::Backups => "backups",
             Self::Shell => "shell",
-            Self::Help => "show it",
-            Self::StartOver => "start over",
             Self::Log => "log",
-            Self::Drill => "drill",
-            Self::Exercises => "exercises",
-            Self::Report => "report",
-            Self::InjectFault => "break it",
             Self::Replay => "replay",
             Self::Connect => "connect",
             Self::Remove => "remove",
@@ -155,94 +125,110 @@ impl ClusterAction {
             Self::CheckAgain => "check again",
             Self::Vitals => "vital signs",
             Self::Leave => "leave",
+            Self::Added(id) => added(cx, id).map_or("select", |entry| entry.enter_label),
         }
     }
 }
 
-/// The available choices, in display order: what needs doing, then the most used.
-pub fn choices(cx: &Context) -> Vec<ClusterAction> {
-    use ClusterAction as Action;
-    if live::if_unhealthy(cx).is_some() {
-        return unhealthy_choices(cx);
-    }
-    if cx.live.fault().is_some() {
-        // An exercise has injected a fault, but no poll has seen its symptoms yet.
-        return vec![Action::Exercises, Action::Leave];
-    }
-    healthy_choices(cx)
+fn added(cx: &Context, id: EntryId) -> Option<AddedEntry> {
+    cx.added_entries().into_iter().find(|entry| entry.id == id)
 }
 
-fn healthy_choices(cx: &Context) -> Vec<ClusterAction> {
+fn at(added: &[AddedEntry], place: Place) -> Vec<ClusterAction> {
+    let entries = added.iter().filter(|entry| entry.place == place);
+    entries.map(|entry| ClusterAction::Added(entry.id)).collect()
+}
+
+/// The available choices, in display order: what needs doing, then the most used.
+pub fn choices(cx: &Context, live: &Live) -> Vec<ClusterAction> {
+    let added = cx.added_entries();
+    if polls::if_unhealthy(cx).is_some() {
+        return unhealthy_choices(cx, live, &added);
+    }
+    if cx.planned_fault().is_some() {
+        // No poll has seen its symptoms yet.
+        return [at(&added, Place::First), vec![ClusterAction::Leave]].concat();
+    }
+    healthy_choices(cx, live, &added)
+}
+
+fn healthy_choices(cx: &Context, live: &Live, added: &[AddedEntry]) -> Vec<ClusterAction> {
     use ClusterAction as Action;
+
     let can = cx.capabilities;
-    let may_break = cx.machines().may_break();
     let can_connect = can.save && cx.succeeded();
-    let can_remove = can.edit && has_unlisted_member(cx) && !folder::is_older(cx);
-    let has_exercises =
-        cx.is_lab() && (cx.succeeded() || live::recovered(cx)) && (can.exercises || can_drill(cx));
+    let can_remove = can.edit && has_unlisted_member(cx, live) && !folder::is_older(cx, live);
+    let mut others = [
+        offered([
+            (can_remove, Action::Remove),
+            (can_connect && lists_connect_early(cx), Action::Connect),
+        ]),
+        at(added, Place::First),
+        offered([
+            (can.rerun, Action::Change),
+            (can_connect && !lists_connect_early(cx), Action::Connect),
+        ]),
+        at(added, Place::Middle),
+        offered([
+            (can.backups, Action::Backups),
+            (can.rerun, Action::CheckAgain),
+            (polls::has_polls(cx), Action::Vitals),
+        ]),
+        at(added, Place::More),
+        offered([(can.archive, Action::Replay)]),
+        at(added, Place::Last),
+        vec![Action::Leave],
+    ]
+    .concat();
 
-    let choices = [
-        (can_remove, Action::Remove),
-        (can_connect && lists_connect_early(cx), Action::Connect),
-        (may_break && (can_drill(cx) || can_drill_after_check(cx)), Action::Drill),
-        (has_exercises, Action::Exercises),
-        (cx.is_lab() && !may_break && can_drill(cx), Action::Drill),
-        (can.rerun, Action::Change),
-        (can_connect && !lists_connect_early(cx), Action::Connect),
-        (can.archive && cx.is_lab(), Action::Report),
-        (has_exercises && may_break, Action::InjectFault),
-        (can.backups, Action::Backups),
-        (can.rerun, Action::CheckAgain),
-        (live::has_polls(cx), Action::Vitals),
-        (can.archive && !cx.is_lab(), Action::Report),
-        (!cx.is_lab() && can_drill(cx), Action::Drill),
-        (can.archive, Action::Replay),
-        (cx.is_lab() && can.rerun, Action::StartOver),
-        (true, Action::Leave),
-    ];
-
-    let mut fixes = fix_choices(cx);
+    let mut fixes = fix_choices(cx, live);
     fixes.conditional.retain(|action| !can_remove || *action != Action::Fix(FixKind::Remove));
-    let mut others = offered(choices);
     // The first entry is selected, so it must not be one that needs a decision.
     others.splice(1..1, fixes.conditional);
     [fixes.advised, others].concat()
 }
 
 /// A poll alone cannot tell such a member from one that another run has just added.
-fn has_unlisted_member(cx: &Context) -> bool {
-    let is_confirmed = !cx.capabilities.folder || fixes::find(cx, FixKind::Remove).is_some();
+fn has_unlisted_member(cx: &Context, live: &Live) -> bool {
+    let is_confirmed = !cx.capabilities.folder || fixes::find(cx, live, FixKind::Remove).is_some();
     !unlisted_members(cx).is_empty() && is_confirmed
 }
 
-fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
+fn unhealthy_choices(cx: &Context, live: &Live, added: &[AddedEntry]) -> Vec<ClusterAction> {
     use ClusterAction as Action;
     let can = cx.capabilities;
-    let FixChoices { mut advised, mut conditional } = fix_choices(cx);
+    let FixChoices { mut advised, mut conditional } = fix_choices(cx, live);
     let needs_backup = advised.contains(&Action::Fix(FixKind::Restore));
 
-    // While the user searches for a cause, Enter must not do the exercise for them.
-    if cx.live.hides_cause() {
+    // While the user searches for a cause, Enter must not do the repair for them.
+    if cx.hides_cause() {
         conditional.extend(advised.extract_if(.., |action| *action == Action::Fix(FixKind::Up)));
     }
 
-    // The report and the replay could give the cause away.
-    let has_archive = can.archive && cx.is_lab() && !cx.live.hides_cause();
-    let tutorial = offered([(cx.live.tutorial().is_some(), Action::Exercises)]);
-    let has_node = folder::down_outside_file(cx).is_none();
-    let by_hand =
-        offered([(can.shell && has_node, Action::Shell), (help::next(cx).is_some(), Action::Help)]);
+    // The replay could give the cause away.
+    let has_replay = can.archive && cx.is_lab() && !cx.hides_cause();
+    let has_node = folder::down_outside_file(cx, live).is_none();
+    let shell = offered([(can.shell && has_node, Action::Shell)]);
     let others = offered([
         (has_node, Action::Log),
         (can.rerun, Action::CheckAgain),
         (can.rerun && has_node, Action::Change),
         (can.backups && !needs_backup, Action::Backups),
-        (live::has_polls(cx), Action::Vitals),
-        (has_archive, Action::Report),
-        (has_archive, Action::Replay),
-        (true, Action::Leave),
+        (polls::has_polls(cx), Action::Vitals),
     ]);
-    [tutorial, advised, by_hand, conditional, others].concat()
+    [
+        at(added, Place::First),
+        advised,
+        shell,
+        at(added, Place::Middle),
+        conditional,
+        others,
+        at(added, Place::More),
+        offered([(has_replay, Action::Replay)]),
+        at(added, Place::Last),
+        vec![Action::Leave],
+    ]
+    .concat()
 }
 
 fn offered(choices: impl IntoIterator<Item = (bool, ClusterAction)>) -> Vec<ClusterAction> {
@@ -255,40 +241,24 @@ struct FixChoices {
     conditional: Vec<ClusterAction>,
 }
 
-fn fix_choices(cx: &Context) -> FixChoices {
+fn fix_choices(cx: &Context, live: &Live) -> FixChoices {
     let mut choices = FixChoices::default();
-    for offer in fixes::offers(cx) {
+    for offer in fixes::offers(cx, live) {
         let list = if offer.is_advised() { &mut choices.advised } else { &mut choices.conditional };
         list.push(ClusterAction::Fix(offer.fix.kind()));
     }
-    choices.advised.extend(findings::manual_repair(cx).map(|_| ClusterAction::Commands));
+    choices.advised.extend(findings::manual_repair(cx, live).map(|_| ClusterAction::Commands));
     choices
 }
 
 /// The first choice, if it is an advised fix.
-pub(super) fn remedy(cx: &Context) -> Option<ClusterAction> {
-    let best = *fix_choices(cx).advised.first()?;
-    (choices(cx).first() == Some(&best)).then_some(best)
+pub(super) fn remedy(cx: &Context, live: &Live) -> Option<ClusterAction> {
+    let best = *fix_choices(cx, live).advised.first()?;
+    (choices(cx, live).first() == Some(&best)).then_some(best)
 }
 
 /// Whether Connect goes near the start of the menu: the cluster is meant for an application, or it
 /// is a live cluster whose version kubeadm accepts.
 fn lists_connect_early(cx: &Context) -> bool {
-    cx.used_for.is_some() || (!cx.is_lab() && cx.version().is_some_and(kubeadm::accepts))
-}
-
-/// Whether a drill is possible after a new check: this run found members down, but they have
-/// recovered since.
-fn can_drill_after_check(cx: &Context) -> bool {
-    let can = cx.capabilities;
-    can.drill && can.rerun && !cx.succeeded() && live::recovered(cx) && cx.run.nodes.len() > 2
-}
-
-/// Whether a member can be stopped on purpose.
-pub(super) fn can_drill(cx: &Context) -> bool {
-    let is_up = cx.succeeded() && cx.cluster().health == ClusterHealth::Healthy;
-    // Outside a lab, a check promises to change nothing.
-    let is_check = cx.run.has_intent(Intent::Check);
-    let is_allowed = cx.capabilities.drill && (cx.is_lab() || !is_check);
-    is_allowed && !cx.engine_exited && is_up && cx.run.nodes.len() > 2
+    cx.inputs.used_for.is_some() || (!cx.is_lab() && cx.version().is_some_and(kubeadm::accepts))
 }

@@ -13,6 +13,7 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         cluster::{
+            Live,
             fixes::{self, FixOffer},
             live,
         },
@@ -22,7 +23,10 @@ use crate::{
         },
         kit::{key_hint::KeyHint, keymap::Command},
         model::job::{Artifact, Job},
-        run::problems::{Problem, problems},
+        run::{
+            polls,
+            problems::{Problem, problems},
+        },
     },
 };
 
@@ -81,14 +85,14 @@ impl FailurePanel {
     }
 
     /// The available choices, in display order.
-    pub fn actions(&self, cx: &Context) -> Vec<FailureAction> {
-        if live::awaits_first_poll(cx) {
+    pub fn actions(&self, cx: &Context, live: &Live) -> Vec<FailureAction> {
+        if live::awaits_first_poll(cx, live) {
             return Vec::new();
         }
 
         let action = |offer: &FixOffer| FailureAction::Fix(offer.fix.kind());
         let (first, later): (Vec<_>, Vec<_>) =
-            fixes::offers(cx).into_iter().partition(precedes_retry);
+            fixes::offers(cx, live).into_iter().partition(precedes_retry);
 
         let mut actions: Vec<_> = first.iter().map(action).collect();
         if self.problem(cx).is_some_and(|problem| problem.manual_repair.is_some()) {
@@ -117,11 +121,11 @@ impl FailurePanel {
     }
 
     /// The ways to a working cluster are a list, and all other actions are buttons.
-    pub(super) fn controls(&self, cx: &Context) -> Controls<ClusterControl> {
+    pub(super) fn controls(&self, cx: &Context, live: &Live) -> Controls<ClusterControl> {
         let mut controls = Controls::new();
-        for action in self.actions(cx) {
+        for action in self.actions(cx, live) {
             let id = ClusterControl::Recovery(action);
-            controls = match view::describe_action(self, action, cx) {
+            controls = match view::describe_action(self, action, cx, live) {
                 (title, Some(description)) => controls.entry(id, title, description),
                 (title, None) => controls.button(id, title),
             };
@@ -140,9 +144,14 @@ impl FailurePanel {
         cx.node = index.unwrap_or(cx.node);
     }
 
-    pub(super) fn run(&mut self, cx: &mut Context, action: FailureAction) -> Vec<Effect> {
+    pub(super) fn run(
+        &mut self,
+        cx: &mut Context,
+        live: &mut Live,
+        action: FailureAction,
+    ) -> Vec<Effect> {
         match action {
-            FailureAction::Fix(kind) => fixes::start(cx, kind),
+            FailureAction::Fix(kind) => fixes::start(cx, live, kind),
             FailureAction::Commands => {
                 show_commands(self.problem(cx).and_then(|problem| problem.manual_repair))
             }
@@ -281,9 +290,9 @@ impl FailurePanel {
 }
 
 /// Whether the page's headline is about the cluster, so that the problem's message goes into the panel.
-pub(super) fn has_cluster_headline(cx: &Context) -> bool {
-    let awaits_members = live::awaits_first_poll(cx) && cx.run.has_reached_no_node();
-    live::if_unhealthy(cx).is_some() || live::is_cut_off(cx) || awaits_members
+pub(super) fn has_cluster_headline(cx: &Context, live: &Live) -> bool {
+    let awaits_members = live::awaits_first_poll(cx, live) && cx.run.has_reached_no_node();
+    polls::if_unhealthy(cx).is_some() || polls::is_cut_off(cx) || awaits_members
 }
 
 pub(super) fn handle_command(command: Command) -> Vec<Effect> {

@@ -10,16 +10,19 @@ use crate::{
         status::{Health, healthy_sentences},
     },
     ui::screen::{
-        cluster::live::{self, findings},
+        cluster::{Live, live::findings},
         frame::Context,
         kit::{text, theme::Theme},
-        run::verification::{VerificationLevel, verification_level},
+        run::{
+            polls,
+            verification::{VerificationLevel, verification_level},
+        },
     },
 };
 
-pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+pub(super) fn lines(cx: &Context, live: &Live, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let symbol = match cx.cluster().health {
-        ClusterHealth::Healthy if findings::application_problems(cx).is_empty() => theme.ok(),
+        ClusterHealth::Healthy if findings::application_problems(cx, live).is_empty() => theme.ok(),
         ClusterHealth::Healthy | ClusterHealth::Degraded => theme.warning(),
         ClusterHealth::NoQuorum | ClusterHealth::NoWrites => theme.error(),
         ClusterHealth::Unknown | ClusterHealth::NotStarted | ClusterHealth::Forming => "?".into(),
@@ -64,12 +67,12 @@ fn sentences(cx: &Context) -> [String; 2] {
     let unanswered =
         cx.run.status.as_ref().filter(|(_, status)| status.health() == Health::Unknown);
 
-    match (cluster.health, live::status(cx).or(unanswered.map(|(_, status)| status))) {
+    match (cluster.health, polls::status(cx).or(unanswered.map(|(_, status)| status))) {
         (ClusterHealth::Healthy, _) if is_proved && cx.run.has_intent(Intent::Up) => {
             ["Your cluster is up.".to_owned(), describe_tolerance(total)]
         }
         (ClusterHealth::Healthy, _) => healthy_sentences(total),
-        (_, Some(status)) => live::sentences(cx, status),
+        (_, Some(status)) => polls::sentences(cx, status),
         (ClusterHealth::Unknown, _) => {
             ["The cluster's state is unknown.", "Not every member was seen lately."]
                 .map(String::from)

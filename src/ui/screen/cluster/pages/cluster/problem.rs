@@ -11,13 +11,13 @@ use crate::{
     logic::findings::{Diagnosis, FindingId, Fix, FixKind, Tag},
     ui::screen::{
         cluster::{
+            Live,
             fixes::{self, FixOffer},
-            live::{self, findings, folder, repair_options},
+            live::{findings, folder, repair_options},
         },
         frame::Context,
         kit::{text, theme::Theme},
-        lab::exercise,
-        run::findings::DiagnosedFinding,
+        run::{findings::DiagnosedFinding, polls},
     },
 };
 
@@ -25,7 +25,7 @@ use crate::{
 const MIN_FINDING_ROWS: usize = 6;
 
 /// Empty if no poll has found a problem.
-pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+pub(super) fn lines(cx: &Context, live: &Live, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     if !repair_options::has_fault(cx) {
         return Vec::new();
     }
@@ -35,7 +35,7 @@ pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
     };
 
     let mut lines = Vec::new();
-    let findings = main_findings(cx);
+    let findings = main_findings(cx, live);
     let max_rows = usize::from(cx.window.1 / 4).max(MIN_FINDING_ROWS);
     for (index, finding) in findings.iter().enumerate() {
         // Members with the same fault share one explanation.
@@ -57,11 +57,11 @@ pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
         }
     }
 
-    if let Some(help) = exercise::help::for_fault(cx) {
-        lines.extend(wrap(&help, theme.warn));
+    if let Some(help) = cx.planned_fault().and_then(|fault| fault.help.as_deref()) {
+        lines.extend(wrap(help, theme.warn));
     } else if findings.is_empty()
         && theme.has_keys
-        && let Some(advice) = advice(cx)
+        && let Some(advice) = advice(cx, live)
     {
         lines.extend(wrap(&advice, theme.plain));
     }
@@ -69,16 +69,16 @@ pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
 }
 
 /// Every current finding in full, as paragraphs for the sidebar.
-pub(super) fn paragraphs(cx: &Context, theme: &Theme, width: usize) -> Vec<String> {
+pub(super) fn paragraphs(cx: &Context, live: &Live, theme: &Theme, width: usize) -> Vec<String> {
     let mut paragraphs = Vec::new();
-    if main_findings(cx).is_empty() {
-        paragraphs.extend(lines(cx, theme, width).iter().map(ToString::to_string));
+    if main_findings(cx, live).is_empty() {
+        paragraphs.extend(lines(cx, live, theme, width).iter().map(ToString::to_string));
     }
     if !paragraphs.is_empty() {
         paragraphs.push(String::new());
     }
 
-    for DiagnosedFinding { finding, .. } in findings::current(cx) {
+    for DiagnosedFinding { finding, .. } in findings::current(cx, live) {
         paragraphs.extend([format!("! {}", finding.says), explanation(&finding)]);
         paragraphs.extend(finding.evidence.iter().map(|line| format!("  {line}")));
         paragraphs.push(String::new());
@@ -111,7 +111,7 @@ fn explanation(finding: &Finding) -> String {
 
 /// The findings that get room in the panel: those that explain the fault, unless a row of [`causes`]
 /// is enough. The sidebar has all.
-fn main_findings(cx: &Context) -> Vec<Finding> {
+fn main_findings(cx: &Context, live: &Live) -> Vec<Finding> {
     let is_cause = |found: &Diagnosis| {
         let is_root_fault = found.is_blocker() && !found.has_tag(Tag::Consequence);
         is_root_fault || found.has_tag(Tag::ExplainsOutage)
@@ -120,11 +120,11 @@ fn main_findings(cx: &Context) -> Vec<Finding> {
         |found: &Diagnosis| found.id() == FindingId::NoAnswer && found.fixes() == [Fix::Up];
 
     // The check has seen only the nodes in the file.
-    if folder::down_outside_file(cx).is_some() {
+    if folder::down_outside_file(cx, live).is_some() {
         return Vec::new();
     }
 
-    let current = findings::current(cx);
+    let current = findings::current(cx, live);
     let has_cause = current.iter().any(|found| is_cause(&found.diagnosis));
     let has_priority = |found: &Diagnosis| {
         // A warning with a fix explains an entry of the menu.
@@ -140,31 +140,31 @@ fn main_findings(cx: &Context) -> Vec<Finding> {
 }
 
 /// What to do, if no finding's remedy is shown.
-fn advice(cx: &Context) -> Option<String> {
-    if let Some(line) = exercise::status_line(cx) {
-        return Some(line.to_owned());
+fn advice(cx: &Context, live: &Live) -> Option<String> {
+    if let Some(fault) = cx.planned_fault() {
+        return Some(fault.task.to_owned());
     }
 
-    if live::is_cut_off(cx) {
-        let Some(ms) = live::last_answer_ms(cx) else {
+    if polls::is_cut_off(cx) {
+        let Some(ms) = polls::last_answer_ms(cx) else {
             return Some("Check this computer's network and VPN. quorate keeps trying.".to_owned());
         };
         let age = units::ago(cx.clock_ms().saturating_sub(ms) / 1000);
         return Some(format!("The details below are from {age}. quorate keeps trying."));
     }
-    if let Some(name) = folder::down_outside_file(cx) {
+    if let Some(name) = folder::down_outside_file(cx, live) {
         return Some(format!("To repair {name} with quorate, get the newer folder."));
     }
 
-    let best = fixes::offers(cx).into_iter().find(FixOffer::is_advised);
+    let best = fixes::offers(cx, live).into_iter().find(FixOffer::is_advised);
     let sentence = match best.map(|offer| offer.fix.kind()) {
         Some(FixKind::Renew) => "New certificates fix this.",
         Some(FixKind::Restore) => "Only a backup brings the data back.",
-        _ if repair_options::is_pending(cx) => "Checking whether quorate can repair this.",
+        _ if repair_options::is_pending(cx, live) => "Checking whether quorate can repair this.",
         Some(_) => "quorate can repair this.",
-        None => match repair_options::current(cx)?.error {
+        None => match repair_options::current(cx, live)?.error {
             Some(error) => return Some(format!("The check could not run: {error}.")),
-            None if cx.live.fault().is_some() => "Press s to repair this in a shell.",
+            None if cx.planned_fault().is_some() => "Press s to repair this in a shell.",
             None => "A check found no cause. Press l for etcd's log, or s for a shell.",
         },
     };
@@ -174,12 +174,12 @@ fn advice(cx: &Context) -> Option<String> {
 /// The members that are down and have none of the `findings`, grouped by cause.
 fn causes(cx: &Context, findings: &[Finding]) -> Vec<(String, String)> {
     let explained: Vec<_> = findings.iter().filter_map(|finding| finding.node.as_ref()).collect();
-    let mut down = live::down_members(cx);
+    let mut down = polls::down_members(cx);
     down.retain(|member| explained.iter().all(|node| node.as_str() != member.name));
 
     let mut causes: Vec<(Vec<&str>, String)> = Vec::new();
     for member in &down {
-        let Some(cause) = live::describe_problem(cx, member) else { continue };
+        let Some(cause) = polls::describe_problem(cx, member) else { continue };
         match causes.iter_mut().find(|(_, listed_cause)| *listed_cause == cause) {
             Some((members, _)) => members.push(&member.name),
             None => causes.push((vec![&member.name], cause)),

@@ -4,20 +4,17 @@ use super::{Cluster, ClusterControl};
 use crate::{
     logic::steps::Operation,
     ui::screen::{
-        cluster::{
-            fixes,
-            live::{self, health::shows_failure},
-            operations,
-        },
+        cluster::{Live, fixes, live::health::shows_failure, operations},
         frame::{Context, Effect, Overlay, form::controls::Controls},
         kit::{key_hint::KeyHint, keymap::Command},
+        run::polls,
     },
 };
 
 /// The member table as a list. The focus enters it at either end, or at a member that is down.
 pub(super) fn member_rows(cx: &Context) -> Controls<ClusterControl> {
     let count = cx.run.nodes.len();
-    let (first, last) = if live::if_unhealthy(cx).is_some() {
+    let (first, last) = if polls::if_unhealthy(cx).is_some() {
         (cx.node, cx.node)
     } else {
         (0, count.saturating_sub(1))
@@ -30,7 +27,7 @@ pub(super) fn member_rows(cx: &Context) -> Controls<ClusterControl> {
 
 /// A healthy cluster has no machine to replace.
 fn can_replace(cx: &Context) -> bool {
-    cx.capabilities.rerun && live::if_unhealthy(cx).is_some() && !fixes::is_unmanaged(cx)
+    cx.capabilities.rerun && polls::if_unhealthy(cx).is_some() && !fixes::is_unmanaged(cx)
 }
 
 /// Handles Enter on a member.
@@ -45,8 +42,8 @@ pub(super) fn activate(cx: &mut Context) -> Vec<Effect> {
 
 impl Cluster {
     /// Whether the pointer is on the member [`Context::node`], instead of on a choice.
-    pub(super) fn is_on_member(&self, cx: &Context) -> bool {
-        matches!(self.focus.get(), Some(ClusterControl::Member(_))) && !shows_failure(cx)
+    pub(super) fn is_on_member(&self, cx: &Context, live: &Live) -> bool {
+        matches!(self.focus.get(), Some(ClusterControl::Member(_))) && !shows_failure(cx, live)
     }
 
     pub(super) fn member_hints(cx: &Context) -> Vec<KeyHint> {

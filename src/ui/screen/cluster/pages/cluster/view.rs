@@ -15,10 +15,12 @@ use super::{
 use crate::{
     logic::{
         connect::Client, findings::FindingId, run_view::cluster::ClusterHealth, spec::Application,
+        status::Status,
     },
     ui::screen::{
         cluster::{
-            live::{self, findings, folder, repair_options},
+            Live,
+            live::{findings, folder, journal, repair_options},
             widgets::facts,
         },
         frame::{Context, sidebar, warnings},
@@ -31,6 +33,7 @@ use crate::{
         },
         run::{
             findings::DiagnosedFinding,
+            polls,
             widgets::{cluster_panel, history, member_table},
         },
     },
@@ -63,12 +66,20 @@ const SPEED_FINDINGS: [FindingId; 6] = [
 struct Dashboard<'a> {
     page: &'a Cluster,
     cx: &'a Context,
+    live: &'a Live,
     theme: &'a Theme,
     buf: &'a mut Buffer,
 }
 
-pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let mut dashboard = Dashboard { page, cx, theme, buf };
+pub(crate) fn draw(
+    page: &Cluster,
+    cx: &Context,
+    live: &Live,
+    theme: &Theme,
+    area: Rect,
+    buf: &mut Buffer,
+) {
+    let mut dashboard = Dashboard { page, cx, live, theme, buf };
     // Measured with the menu's row, so that an export has the same margins.
     let margin = Margin::new(
         (area.width >= MIN_WIDTH_FOR_MARGIN).into(),
@@ -92,10 +103,10 @@ pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, area: Rect, buf:
 impl Dashboard<'_> {
     /// Draws the details and the picture side by side, and the history below them.
     fn lower_panels(&mut self, area: Rect) {
-        let whole = facts::panel_rows(self.cx, self.theme);
+        let whole = facts::panel_rows(self.cx, self.live, self.theme);
         // An unhealthy cluster has no ticks, and its history tells more.
         let least =
-            if live::if_unhealthy(self.cx).is_some() { MIN_PICTURE_ROWS + 1 } else { whole - 1 };
+            if polls::if_unhealthy(self.cx).is_some() { MIN_PICTURE_ROWS + 1 } else { whole - 1 };
         let spare = area.height.saturating_sub(MIN_HISTORY_ROWS);
         if spare < least {
             return self.single_row(area);
@@ -104,7 +115,7 @@ impl Dashboard<'_> {
         let (row, rest) =
             split_top(area, (area.height / 2).min(MAX_PICTURE_ROWS).max(whole).min(spare));
         let (details, picture) = split_right(row, picture_width(row));
-        facts::draw_panel(self.cx, self.theme, None, details, self.buf);
+        facts::draw_panel(self.cx, self.live, self.theme, None, details, self.buf);
         cluster_panel::draw(self.cx, self.theme, picture, self.buf);
         self.history_and_charts(rest);
     }
@@ -112,21 +123,21 @@ impl Dashboard<'_> {
     /// Without rows of its own, the history goes below the picture. During a fault, it replaces
     /// details that show nothing wrong.
     fn single_row(&mut self, area: Rect) {
-        let Self { cx, theme, .. } = *self;
+        let Self { cx, live, theme, .. } = *self;
         let width = picture_width(area);
         if width > 0 && area.height > MIN_PICTURE_ROWS + MIN_HISTORY_ROWS {
             let (details, side) = split_right(area, width.max(MIN_HISTORY_WIDTH));
             let (picture, events) = split_top(side, (side.height / 2).max(MIN_PICTURE_ROWS + 1));
-            facts::draw_panel(cx, theme, None, details, self.buf);
+            facts::draw_panel(cx, live, theme, None, details, self.buf);
             cluster_panel::draw(cx, theme, picture, self.buf);
-            return history::draw(cx, theme, events, self.buf);
+            return history::draw(cx, theme, journal::hint(cx, live), events, self.buf);
         }
 
         let (left, picture) = split_right(area, width);
-        if live::if_unhealthy(cx).is_some() && !facts::need_attention(cx, theme) {
-            history::draw(cx, theme, left, self.buf);
+        if polls::if_unhealthy(cx).is_some() && !facts::need_attention(cx, live, theme) {
+            history::draw(cx, theme, journal::hint(cx, live), left, self.buf);
         } else {
-            facts::draw_panel(cx, theme, history::journal_hint(cx), left, self.buf);
+            facts::draw_panel(cx, live, theme, journal::hint(cx, live), left, self.buf);
         }
         cluster_panel::draw(cx, theme, picture, self.buf);
     }
@@ -137,14 +148,21 @@ impl Dashboard<'_> {
             self.charts(charts);
             area = rest;
         }
-        history::draw(self.cx, self.theme, area, self.buf);
+        history::draw(self.cx, self.theme, journal::hint(self.cx, self.live), area, self.buf);
     }
 
     /// Draws the member table in at most `max_rows`, and returns the area below it.
     fn members(&mut self, area: Rect, max_rows: u16) -> Rect {
-        let (table, rest) = split_top(area, member_table::live::height(self.cx).min(max_rows));
-        let selected = self.page.is_on_member(self.cx).then_some(self.cx.node);
-        member_table::live::draw(self.cx, self.theme, selected, table, self.buf);
+        let (table, rest) = split_top(area, member_table::height(self.cx).min(max_rows));
+        let selected = self.page.is_on_member(self.cx, self.live).then_some(self.cx.node);
+        member_table::draw(
+            self.cx,
+            Some(&self.live.vitals.responses),
+            self.theme,
+            selected,
+            table,
+            self.buf,
+        );
         rest
     }
 
@@ -159,9 +177,14 @@ impl Dashboard<'_> {
 
     /// Why members are down, or else as many warnings as fit into `rows`.
     fn problem_lines(&self, width: usize, rows: usize) -> Vec<Line<'static>> {
-        let mut lines = problem::lines(self.cx, self.theme, width);
-        lines.extend(warnings::lines(&current_warnings(self.cx), "", self.theme, (width, rows)));
-        if let Some(note) = folder::note(self.cx) {
+        let mut lines = problem::lines(self.cx, self.live, self.theme, width);
+        lines.extend(warnings::lines(
+            &current_warnings(self.cx, self.live),
+            "",
+            self.theme,
+            (width, rows),
+        ));
+        if let Some(note) = folder::note(self.cx, self.live) {
             lines.extend(text::wrap(&note, width, "", "").into_iter().map(Line::from));
         }
         lines
@@ -170,7 +193,9 @@ impl Dashboard<'_> {
     fn problem(&mut self, area: Rect) {
         let has_fault = repair_options::has_fault(self.cx);
         let (title, emphasis) = match self.cx.cluster().health {
-            _ if !has_fault && current_warnings(self.cx).is_empty() => ("Note", Emphasis::Normal),
+            _ if !has_fault && current_warnings(self.cx, self.live).is_empty() => {
+                ("Note", Emphasis::Normal)
+            }
             _ if !has_fault => ("Warnings", Emphasis::Warning),
             ClusterHealth::Degraded => ("Problem", Emphasis::Warning),
             _ => ("Problem", Emphasis::Failed),
@@ -183,14 +208,14 @@ impl Dashboard<'_> {
     }
 
     fn charts(&mut self, area: Rect) {
-        if !live::has_vitals(self.cx) {
+        if !polls::has_vitals(self.cx) {
             return history::draw_lanes(self.cx, self.theme, 0, area, self.buf);
         }
         let mut writer = Panel::new("Vital signs")
             .summary(self.chart_span(area))
             .draw(self.theme, area, self.buf);
 
-        let charts = charts::with_activity(self.cx);
+        let charts = charts::with_activity(self.live);
         let gap = usize::from(writer.rows_left() >= 7);
         // The members need one row, and the others share the rest.
         let member_rows = usize::from(charts.contains(&Chart::Members));
@@ -200,17 +225,17 @@ impl Dashboard<'_> {
 
         for chart in charts {
             let rows = if chart == Chart::Members { 1 } else { tall_rows };
-            chart.draw(self.cx, self.theme, rows.min(writer.rows_left()), &mut writer);
+            chart.draw(self.cx, self.live, self.theme, rows.min(writer.rows_left()), &mut writer);
             writer.take(gap);
         }
     }
 
     fn is_idle(&self) -> bool {
-        live::has_vitals(self.cx) && charts::with_activity(self.cx).is_empty()
+        polls::has_vitals(self.cx) && charts::with_activity(self.live).is_empty()
     }
 
     fn chart_span(&self, area: Rect) -> String {
-        format!("last {} min", charts::minutes(self.cx, Panel::inner(area).width.into()))
+        format!("last {} min", charts::minutes(self.live, Panel::inner(area).width.into()))
     }
 }
 
@@ -226,7 +251,7 @@ fn side_width(area: Rect) -> u16 {
 }
 
 /// The warnings about a healthy cluster. Those that explain an entry of the menu have their remedy.
-fn current_warnings(cx: &Context) -> Vec<String> {
+fn current_warnings(cx: &Context, live: &Live) -> Vec<String> {
     if repair_options::has_fault(cx) {
         return Vec::new();
     }
@@ -234,7 +259,7 @@ fn current_warnings(cx: &Context) -> Vec<String> {
     let is_for_sidebar = |found: &DiagnosedFinding| {
         cx.is_lab() && SPEED_FINDINGS.iter().any(|id| found.finding.id == *id)
     };
-    findings::current(cx)
+    findings::current(cx, live)
         .into_iter()
         .filter(|found| !is_for_sidebar(found))
         .map(describe_warning)
@@ -253,7 +278,7 @@ fn describe_warning(DiagnosedFinding { finding, diagnosis }: DiagnosedFinding) -
 /// Commands to try next, each after its purpose.
 fn commands(cx: &Context) -> [(&'static str, String); 3] {
     let cluster = cx.cluster_arg();
-    let application = cx.used_for.unwrap_or(Application::Etcdctl);
+    let application = cx.inputs.used_for.unwrap_or(Application::Etcdctl);
     [
         ("On any node, as root:", "etcdctl member list -w table".to_owned()),
         (
@@ -268,10 +293,10 @@ fn commands(cx: &Context) -> [(&'static str, String); 3] {
 }
 
 /// The sidebar: the problem or the warnings in full, and commands to try.
-pub(super) fn draw_sidebar(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let mut lines = problem::paragraphs(cx, theme, writer.width());
-    let tunnel_note = live::status(cx).and_then(live::Status::unexpected_tunnel_note);
-    for note in folder::note(cx).into_iter().chain(tunnel_note) {
+pub(super) fn draw_sidebar(cx: &Context, live: &Live, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let mut lines = problem::paragraphs(cx, live, theme, writer.width());
+    let tunnel_note = polls::status(cx).and_then(Status::unexpected_tunnel_note);
+    for note in folder::note(cx, live).into_iter().chain(tunnel_note) {
         lines.extend([note, String::new()]);
     }
     for (purpose, command) in commands(cx) {

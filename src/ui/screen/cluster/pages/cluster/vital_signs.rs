@@ -4,27 +4,27 @@ use ratatui::text::Span;
 
 use super::charts::{self, Chart};
 use crate::ui::screen::{
-    cluster::widgets::facts,
+    cluster::{Live, widgets::facts},
     frame::Context,
     kit::{panel::Panel, row_writer::RowWriter, theme::Theme},
     run::widgets::{history, member_table},
 };
 
-pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+pub(crate) fn draw(cx: &Context, live: &Live, theme: &Theme, mut writer: RowWriter<'_>) {
     let mut writer = Panel::new("Vital signs").active(true).fill(theme, &mut writer, 0);
     let width = writer.width();
     let chart_rows = (writer.rows_left() / 10).max(2);
 
     cx.scroll.draw(&mut writer, |writer| {
-        let span = format!("The last {} min", charts::minutes(cx, width));
+        let span = format!("The last {} min", charts::minutes(live, width));
         writer.line(Span::styled(span, theme.strong));
-        Chart::Reads.draw(cx, theme, chart_rows, writer);
-        Chart::Writes.draw(cx, theme, chart_rows, writer);
-        Chart::Members.draw(cx, theme, 1, writer);
+        Chart::Reads.draw(cx, live, theme, chart_rows, writer);
+        Chart::Writes.draw(cx, live, theme, chart_rows, writer);
+        Chart::Members.draw(cx, live, theme, 1, writer);
 
         for (title, lines) in [
-            ("Members", member_table::live::readings(cx, theme, width)),
-            ("Details", facts::full_list(cx, theme, width)),
+            ("Members", member_table::readings(cx, &live.vitals.responses, theme, width)),
+            ("Details", facts::full_list(cx, live, theme, width)),
             ("What happened", history::events::lines(cx, theme, width)),
         ] {
             writer.blank();

@@ -7,7 +7,7 @@ use crate::{
         spec::{Application, Spec},
     },
     ui::screen::{
-        cluster::edits::EditKind,
+        cluster::{Live, edits::EditKind},
         frame::{Context, addresses},
     },
 };
@@ -23,7 +23,7 @@ pub(super) struct Offer {
 }
 
 pub(super) fn has_metrics_port(cx: &Context) -> bool {
-    cx.spec.as_ref().is_some_and(|spec| metrics_port(&spec.etcd).is_some())
+    cx.inputs.spec.as_ref().is_some_and(|spec| metrics_port(&spec.etcd).is_some())
 }
 
 fn reads_metrics(application: Application) -> bool {
@@ -31,16 +31,16 @@ fn reads_metrics(application: Application) -> bool {
 }
 
 impl Offer {
-    pub(super) fn find(cx: &Context, application: Application) -> Option<Self> {
+    pub(super) fn find(cx: &Context, live: &Live, application: Application) -> Option<Self> {
         if !cx.capabilities.edit {
             return None;
         }
 
-        let spec = cx.spec.as_ref()?;
+        let spec = cx.inputs.spec.as_ref()?;
         if reads_metrics(application) && !has_metrics_port(cx) {
             Some(Self::metrics_port(application))
         } else {
-            Self::firewall_rule(cx, spec, application)
+            Self::firewall_rule(live, spec, application)
         }
     }
 
@@ -52,16 +52,16 @@ impl Offer {
         Self { edit: EditKind::Monitoring, label: "metrics port", text, is_advised: true }
     }
 
-    fn firewall_rule(cx: &Context, spec: &Spec, application: Application) -> Option<Self> {
-        let tools = cx.firewalls.tools()?;
-        let policy = cx.firewalls.policy(spec.firewall.as_ref()).ok()?;
+    fn firewall_rule(live: &Live, spec: &Spec, application: Application) -> Option<Self> {
+        let tools = live.firewalls.tools()?;
+        let policy = live.firewalls.policy(spec.firewall.as_ref()).ok()?;
         let (edit, sources) = if reads_metrics(application) {
             (EditKind::Monitoring, policy.metrics)
         } else {
             (EditKind::Clients(Some(application)), policy.clients)
         };
 
-        if sources.is_empty() && !reads_metrics(application) && cx.firewalls.admit_a_client() {
+        if sources.is_empty() && !reads_metrics(application) && live.firewalls.admit_a_client() {
             let text = format!(
                 "Your own rules in {tools} open the client port. If they leave out a machine that runs \
                  {application}, press a to add it."

@@ -16,7 +16,7 @@ use crate::{
     },
     pki::inspect::SOON,
     ui::screen::{
-        cluster::live::applications,
+        cluster::{Live, live::applications},
         frame::{Context, form::view::FormView},
         kit::{
             panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
@@ -27,8 +27,14 @@ use crate::{
     },
 };
 
-pub(super) fn draw(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let form = FormView::new(page, cx, theme);
+pub(super) fn draw(
+    page: &Connect,
+    cx: &Context,
+    live: &Live,
+    theme: &Theme,
+    mut writer: RowWriter<'_>,
+) {
+    let form = FormView::new(page, cx, live, theme);
     if let Some(kind) = page.naming {
         let write =
             |writer: &mut RowWriter<'_>| form.field(writer, &Control::Name, "Name", &page.name);
@@ -37,16 +43,17 @@ pub(super) fn draw(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowW
         return write(&mut panel.around(theme, &mut writer, rows));
     }
 
-    let offer = offer_lines(page, cx, theme, writer.width().saturating_sub(FRAME_COLUMNS.into()));
+    let offer =
+        offer_lines(page, cx, live, theme, writer.width().saturating_sub(FRAME_COLUMNS.into()));
     let offer_rows = if offer.is_empty() { 0 } else { offer.len() + 1 };
-    let clients = page.clients(cx);
+    let clients = page.clients(live);
     let room = writer.rows_left().saturating_sub(offer_rows + usize::from(FRAME_ROWS));
     let panel = Panel::new("Applications").active(form.is_active());
     let mut list = panel.around(theme, &mut writer, clients.len().min(room));
 
     let widest = clients.iter().map(|client| text::width(&client.to_string())).max();
     let width = widest.unwrap_or_default().min(list.width() / 3);
-    let selected = page.selected(cx);
+    let selected = page.selected(cx, live);
     let index = clients.iter().position(|client| Some(client) == selected.as_ref());
     let visible = list.visible(clients.len(), index.unwrap_or_default(), 0);
     for client in clients.iter().take(visible.end).skip(visible.start) {
@@ -55,7 +62,7 @@ pub(super) fn draw(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowW
             &mut list,
             &Control::Client(client.clone()),
             &title,
-            state(page, client, cx, theme),
+            state(page, client, cx, live, theme),
         );
     }
 
@@ -64,14 +71,26 @@ pub(super) fn draw(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowW
     }
 }
 
-fn offer_lines(page: &Connect, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    let Some(offer) = page.offer(cx) else { return Vec::new() };
+fn offer_lines(
+    page: &Connect,
+    cx: &Context,
+    live: &Live,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let Some(offer) = page.offer(cx, live) else { return Vec::new() };
     let symbol = if offer.is_advised { theme.warning() } else { theme.muted("·") };
     marked(symbol, &offer.text, width)
 }
 
 /// When the client's certificate expires, or else what the application is.
-fn state(page: &Connect, client: &Client, cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
+fn state(
+    page: &Connect,
+    client: &Client,
+    cx: &Context,
+    live: &Live,
+    theme: &Theme,
+) -> Vec<Span<'static>> {
     if page.busy_with.as_ref() == Some(client) {
         return vec![theme.running(), " testing".into()];
     }
@@ -84,7 +103,7 @@ fn state(page: &Connect, client: &Client, cx: &Context, theme: &Theme) -> Vec<Sp
     {
         return vec![theme.warning(), " its certificate is from the old CA".into()];
     }
-    let mut statuses = applications::statuses(cx).iter();
+    let mut statuses = applications::statuses(live).iter();
     if let Some(status) =
         statuses.find(|status| status.client == *client && status.problem.is_some())
     {
@@ -102,11 +121,17 @@ fn state(page: &Connect, client: &Client, cx: &Context, theme: &Theme) -> Vec<Sp
     vec![symbol, format!(" its certificate {expiry}").into()]
 }
 
-pub(crate) fn draw_result(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+pub(crate) fn draw_result(
+    page: &Connect,
+    cx: &Context,
+    live: &Live,
+    theme: &Theme,
+    mut writer: RowWriter<'_>,
+) {
     let Some((client, result)) = &page.result else { return };
     let panel = Panel::new(format!("Connect {client}")).active(true);
     let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
-    let offer = offer_lines(page, cx, theme, width);
+    let offer = offer_lines(page, cx, live, theme, width);
     let lines = match result {
         Ok(outcome) => outcome_lines(outcome, offer, cx, theme, width),
         Err(error) => {

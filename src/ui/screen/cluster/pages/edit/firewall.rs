@@ -18,7 +18,7 @@ use crate::{
         side_ports::{METRICS_FLAG, METRICS_PORT, metrics_port, metrics_urls},
         spec::Spec,
     },
-    ui::screen::frame::{Context, addresses},
+    ui::screen::{cluster::Live, frame::addresses},
 };
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -31,10 +31,10 @@ pub(super) enum Port {
 pub(super) fn edit(
     port: Port,
     fields: &Fields,
-    cx: &Context,
+    live: &Live,
     file: &ClusterFile,
 ) -> Result<String, Mistake> {
-    if port == Port::Client && file.spec.firewall.is_none() && cx.firewalls.has_no_firewalls() {
+    if port == Port::Client && file.spec.firewall.is_none() && live.firewalls.has_no_firewalls() {
         let message =
             "There is no firewall on the nodes for quorate to open. Press Esc to go back.";
         return Err(Control::Add.mistake(message));
@@ -59,7 +59,7 @@ pub(super) fn edit(
     }
 
     let in_file = file.spec.firewall.as_ref();
-    let mut policy = cx.firewalls.policy(in_file).map_err(|why| Control::Add.mistake(why))?;
+    let mut policy = live.firewalls.policy(in_file).map_err(|why| Control::Add.mistake(why))?;
     let sources = if port == Port::Client { &mut policy.clients } else { &mut policy.metrics };
     if let Some(unknown) = remove.difference(sources).next() {
         let message = format!("{unknown} is not in the list, so it cannot be removed.");
@@ -96,15 +96,16 @@ fn urls_with_metrics_port(spec: &Spec) -> Result<String, String> {
     Ok(urls.join(","))
 }
 
-pub(super) fn clients_help(cx: &Context, file: &ClusterFile) -> String {
-    let policy = cx.firewalls.policy(file.spec.firewall.as_ref());
-    describe(CLIENT_PORT, policy.map(|policy| policy.clients), cx)
+pub(super) fn clients_help(live: &Live, file: &ClusterFile) -> String {
+    let policy = live.firewalls.policy(file.spec.firewall.as_ref());
+    describe(CLIENT_PORT, policy.map(|policy| policy.clients), live)
 }
 
-pub(super) fn monitoring_help(cx: &Context, file: &ClusterFile) -> String {
+pub(super) fn monitoring_help(live: &Live, file: &ClusterFile) -> String {
     let port = metrics_port(&file.spec.etcd);
-    let policy = cx.firewalls.policy(file.spec.firewall.as_ref());
-    let admitted = describe(port.unwrap_or(METRICS_PORT), policy.map(|policy| policy.metrics), cx);
+    let policy = live.firewalls.policy(file.spec.firewall.as_ref());
+    let admitted =
+        describe(port.unwrap_or(METRICS_PORT), policy.map(|policy| policy.metrics), live);
     if port.is_some() {
         return admitted;
     }
@@ -114,9 +115,9 @@ pub(super) fn monitoring_help(cx: &Context, file: &ClusterFile) -> String {
     )
 }
 
-fn describe(port: u16, sources: Result<BTreeSet<Network>, String>, cx: &Context) -> String {
+fn describe(port: u16, sources: Result<BTreeSet<Network>, String>, live: &Live) -> String {
     let admitted = match sources {
-        _ if cx.firewalls.has_no_firewalls() => {
+        _ if live.firewalls.has_no_firewalls() => {
             return format!("No node has firewalld or ufw, so port {port} needs no rule.");
         }
         Err(why) => why,
@@ -124,7 +125,7 @@ fn describe(port: u16, sources: Result<BTreeSet<Network>, String>, cx: &Context)
         Ok(sources) => format!("quorate opens port {port} to {}.", addresses::join(&sources)),
     };
 
-    let callers = cx.firewalls.callers();
+    let callers = live.firewalls.callers();
     let login_note = if callers.is_empty() {
         String::new()
     } else {

@@ -17,7 +17,11 @@ use crate::{
     event::words::capitalize,
     logic::{machine_list::Machine, spec::Spec, steps::Request},
     ui::screen::{
-        cluster::edits::{EditKind, selector, unlisted_members},
+        cluster::{
+            Live,
+            edits::{EditKind, selector, unlisted_members},
+            live::findings,
+        },
         frame::Context,
     },
 };
@@ -39,7 +43,7 @@ pub(super) enum Proposal {
 }
 
 /// What the user needs to know to answer.
-pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
+pub(super) fn help(kind: EditKind, cx: &Context, live: &Live, file: &ClusterFile) -> String {
     match kind {
         EditKind::AddMember => "As you would give it to ssh. For several, use commas.".to_owned(),
         EditKind::Replace(node) => format!(
@@ -56,13 +60,13 @@ pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
         EditKind::Setting => setting_help(file),
         EditKind::Renew => format!(
             "{}The new ones keep all names. The old files are renamed, with the date added.",
-            cx.served_expiry()
+            findings::served_expiry(cx, live)
                 .or_else(|| cx.certificate_expiry())
                 .map(|(day, _)| format!("The current ones expire {day}. "))
                 .unwrap_or_default()
         ),
-        EditKind::Clients(_) => firewall::clients_help(cx, file),
-        EditKind::Monitoring => firewall::monitoring_help(cx, file),
+        EditKind::Clients(_) => firewall::clients_help(live, file),
+        EditKind::Monitoring => firewall::monitoring_help(live, file),
         EditKind::Schedule => format!(
             "Such as hourly, daily or 03:30; an empty schedule ends the backups. Each node keeps its \
              newest ones in {}.",
@@ -87,6 +91,7 @@ pub(super) fn propose(
     fields: &Fields,
     found: &Found,
     cx: &Context,
+    live: &Live,
     file: &ClusterFile,
 ) -> Result<Proposal, Mistake> {
     let mut request = Box::<Request>::default();
@@ -113,8 +118,8 @@ pub(super) fn propose(
             apply(Edit::Release { version, source }, &file.text, Control::Source)?
         }
         EditKind::Setting => change_setting(fields, file)?,
-        EditKind::Clients(_) => firewall::edit(Port::Client, fields, cx, file)?,
-        EditKind::Monitoring => firewall::edit(Port::Metrics, fields, cx, file)?,
+        EditKind::Clients(_) => firewall::edit(Port::Client, fields, live, file)?,
+        EditKind::Monitoring => firewall::edit(Port::Metrics, fields, live, file)?,
         EditKind::Schedule => change_schedule(fields, file)?,
     };
 

@@ -13,7 +13,7 @@ use crate::{
     app::edits::EditJob,
     cluster::url_login,
     ui::screen::{
-        cluster::edits::EditKind,
+        cluster::{Live, edits::EditKind},
         frame::{Context, form::view::FormView},
         kit::{
             panel::{FRAME_COLUMNS, Panel},
@@ -28,15 +28,21 @@ const LABEL_WIDTH: usize = 15;
 /// The width of a new member's name, and of its address.
 const COLUMN_WIDTH: usize = 18;
 
-pub(super) fn draw(page: &Edit, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+pub(super) fn draw(
+    page: &Edit,
+    cx: &Context,
+    live: &Live,
+    theme: &Theme,
+    mut writer: RowWriter<'_>,
+) {
     let Edit { fields, found, file, .. } = page;
     let (jobs, warnings) =
-        match file.as_ref().map(|file| proposal::propose(fields, found, cx, file)) {
+        match file.as_ref().map(|file| proposal::propose(fields, found, cx, live, file)) {
             Some(Ok(Proposal::Edit { jobs, warnings, .. })) => (jobs, warnings),
             _ => (Vec::new(), Vec::new()),
         };
 
-    let form = FormView::new(page, cx, theme).label_width(LABEL_WIDTH);
+    let form = FormView::new(page, cx, live, theme).label_width(LABEL_WIDTH);
     let write = |writer: &mut RowWriter<'_>| {
         if fields.kind.asks_for_machine() {
             draw_machine(&form, fields, theme, writer);
@@ -68,7 +74,7 @@ pub(super) fn draw(page: &Edit, cx: &Context, theme: &Theme, mut writer: RowWrit
     let panel = Panel::new(fields.kind.title()).active(form.is_active());
     write(&mut panel.around(theme, &mut writer, rows));
     if let Some(file) = file {
-        writer.wrapped("", "", &proposal::help(fields.kind, cx, file), theme.dim);
+        writer.wrapped("", "", &proposal::help(fields.kind, cx, live, file), theme.dim);
     }
 
     if fields.iter().all(|(_, field)| field.error.is_none()) {

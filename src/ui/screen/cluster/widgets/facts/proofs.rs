@@ -18,7 +18,7 @@ const RECENT_MS: u64 = 5 * 60_000;
 
 pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let cluster = cx.cluster();
-    if cluster.health != ClusterHealth::Healthy || cx.live.fault().is_some() {
+    if cluster.health != ClusterHealth::Healthy || cx.planned_fault().is_some() {
         return Vec::new();
     }
 

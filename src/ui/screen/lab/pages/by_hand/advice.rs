@@ -24,6 +24,7 @@ use crate::{
     ui::screen::{
         frame::Context,
         kit::{text, theme::Theme},
+        lab::LabState,
     },
 };
 
@@ -34,18 +35,19 @@ const INDENT: &str = "  ";
 pub(super) fn lines(
     page: &ByHand,
     cx: &Context,
+    lab: &LabState,
     theme: &Theme,
     note: &[Block<'_>],
     width: usize,
 ) -> Vec<Line<'static>> {
-    let mut lines = match last_command(page, cx) {
+    let mut lines = match last_command(page, cx, lab) {
         Some(mistake) => marked(theme.warning(), &mistake, theme.plain, width),
         None => Vec::new(),
     };
-    if let Some(command) = page.correction_without_task(cx).filter(|_| !lines.is_empty()) {
+    if let Some(command) = page.correction_without_task(cx, lab).filter(|_| !lines.is_empty()) {
         lines.extend(command_rows(&command, theme, width));
     }
-    if page.done(cx) {
+    if page.done(cx, lab) {
         lines.extend(done_lines(page, cx, theme, width));
     }
     if !lines.is_empty() {
@@ -74,7 +76,7 @@ pub(super) fn lines(
         return Vec::new();
     }
     if let Some(finding) = page.problems(cx).first() {
-        let problem = with_remedy(page, cx, cx.run.local_headline(finding), finding);
+        let problem = with_remedy(page, cx, lab, cx.run.local_headline(finding), finding);
         return marked(theme.warning(), &problem, theme.plain, width);
     }
     if !page.unstarted_peers(cx).is_empty() {
@@ -173,7 +175,7 @@ fn note_lines(note: &[Block<'_>], theme: &Theme, width: usize) -> Vec<Line<'stat
 }
 
 /// What was wrong with the last command, and why.
-fn last_command(page: &ByHand, cx: &Context) -> Option<String> {
+fn last_command(page: &ByHand, cx: &Context, lab: &LabState) -> Option<String> {
     // The command that runs now may be the correction.
     let terminal = &page.shell.terminal;
     if terminal.input_state() == InputState::Running && !terminal.is_scrolled() {
@@ -188,18 +190,24 @@ fn last_command(page: &ByHand, cx: &Context) -> Option<String> {
     let finding = found.finding();
     let message = match found.wording {
         // The line may come from an old log. Its general cause is too long for this place.
-        Wording::LogLine if page.done(cx) => return None,
+        Wording::LogLine if page.done(cx, lab) => return None,
         Wording::LogLine => found.local_headline(),
         Wording::Report | Wording::Correction => {
             format!("{} {}", found.local_headline(), finding.cause)
         }
     };
-    Some(with_remedy(page, cx, message, &finding))
+    Some(with_remedy(page, cx, lab, message, &finding))
 }
 
 /// Appends the remedy, unless it could give away a hidden command.
-fn with_remedy(page: &ByHand, cx: &Context, message: String, finding: &Finding) -> String {
-    if page.hides_command(cx) { message } else { format!("{message} {}", finding.remedy) }
+fn with_remedy(
+    page: &ByHand,
+    cx: &Context,
+    lab: &LabState,
+    message: String,
+    finding: &Finding,
+) -> String {
+    if page.hides_command(cx, lab) { message } else { format!("{message} {}", finding.remedy) }
 }
 
 fn waiting_start(cx: &Context, theme: &Theme) -> String {

@@ -21,6 +21,7 @@ use crate::{
     ui::screen::{
         frame::Context,
         kit::{text, theme::Theme},
+        lab::LabState,
     },
 };
 
@@ -46,6 +47,7 @@ fn is_wrong(task: &TaskState) -> bool {
 pub(super) fn lines(
     page: &ByHand,
     cx: &Context,
+    lab: &LabState,
     theme: &Theme,
     width: usize,
     height: usize,
@@ -56,12 +58,13 @@ pub(super) fn lines(
         |task: &TaskState| current.is_some_and(|current| current.plan.id == task.plan.id);
     let rows = |task: &TaskState| {
         if is_current(task) {
-            current_rows(page, cx, task, theme, width)
+            current_rows(page, cx, lab, task, theme, width)
         } else {
             fold(task_row(page, cx, task, theme), width)
         }
     };
-    let below = if current.is_none() { instruction(page, cx, theme, width) } else { Vec::new() };
+    let below =
+        if current.is_none() { instruction(page, cx, lab, theme, width) } else { Vec::new() };
 
     let mut kept = tasks.clone();
     let done = tasks.iter().filter(|task| task.holds);
@@ -84,6 +87,7 @@ fn current_task<'a>(page: &ByHand, cx: &'a Context) -> Option<&'a TaskState> {
 pub(super) fn next_task(
     page: &ByHand,
     cx: &Context,
+    lab: &LabState,
     theme: &Theme,
     width: usize,
 ) -> Vec<Line<'static>> {
@@ -101,7 +105,7 @@ pub(super) fn next_task(
         }
     }
     current_task(page, cx)
-        .map(|task| current_rows(page, cx, task, theme, width))
+        .map(|task| current_rows(page, cx, lab, task, theme, width))
         .unwrap_or_default()
 }
 
@@ -109,6 +113,7 @@ pub(super) fn next_task(
 fn current_rows(
     page: &ByHand,
     cx: &Context,
+    lab: &LabState,
     task: &TaskState,
     theme: &Theme,
     width: usize,
@@ -119,7 +124,7 @@ fn current_rows(
         fold(task_row(page, cx, task, theme), width)
     };
 
-    let mut instruction = instruction(page, cx, theme, width);
+    let mut instruction = instruction(page, cx, lab, theme, width);
     if let ([row], [command]) = (rows.as_mut_slice(), instruction.as_slice())
         && let Some(command) = command.spans.last()
         && row.spans.last().is_some_and(|remark| remark.content.is_empty())
@@ -137,7 +142,13 @@ fn current_rows(
 }
 
 /// The command to type, or what happens instead.
-fn instruction(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+fn instruction(
+    page: &ByHand,
+    cx: &Context,
+    lab: &LabState,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
     let is_waiting = page.open_task(cx).is_some_and(|task| task.plan.id.name == task_name::READY)
         && !page.unstarted_peers(cx).is_empty();
     let is_busy =
@@ -145,10 +156,10 @@ fn instruction(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<
     let is_manual = page.checklist(cx).is_some_and(|list| list.mode.is_some());
 
     let message = match page.next_command(cx) {
-        _ if is_waiting || is_busy || page.correction_without_task(cx).is_some() => {
+        _ if is_waiting || is_busy || page.correction_without_task(cx, lab).is_some() => {
             return Vec::new();
         }
-        _ if page.hides_command(cx) => "The command is hidden. F3 helps.",
+        _ if page.hides_command(cx, lab) => "The command is hidden. F3 helps.",
         Some(command) => return command_rows(&command, theme, width),
         None if page.tasks(cx).is_empty() => "Checking the node.",
         None if is_manual && page.next_script(cx).is_some() => {

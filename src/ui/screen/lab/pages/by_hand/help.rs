@@ -7,8 +7,9 @@ use crate::{
     logic::record::Detail,
     runtime::engine::RunCommand,
     ui::screen::{
-        frame::{Context, Effect},
-        run::hand_over::HandOver,
+        frame::{Context, Effect, HandOver},
+        lab::{LabState, required_work},
+        run::hand_over,
     },
 };
 
@@ -23,28 +24,28 @@ pub(super) fn label(hint: Hint) -> &'static str {
 
 impl ByHand {
     /// Whether the first open task has a command that the user has not asked to see.
-    pub(super) fn hides_command(&self, cx: &Context) -> bool {
+    pub(super) fn hides_command(&self, cx: &Context, lab: &LabState) -> bool {
         let (Some(node), Some(task)) = (&self.node, self.open_task(cx)) else { return false };
         let is_revealed = self.hint >= Some(Hint::Line)
             || cx.run.by_hand.revealed.contains(&(node.clone(), task.plan.id.clone()));
-        cx.hides_commands() && !is_revealed && self.command(cx).is_some()
+        cx.hides_commands() && !is_revealed && self.command(cx, lab).is_some()
     }
 
     /// The next level of help. quorate cannot do a step that has ended, until it is undone or
     /// retried.
-    pub(super) fn next_hint(&self, cx: &Context) -> Option<Hint> {
+    pub(super) fn next_hint(&self, cx: &Context, lab: &LabState) -> Option<Hint> {
         match self.hint {
             None => Some(Hint::Hint),
-            Some(Hint::Hint) if self.hides_command(cx) => Some(Hint::Line),
+            Some(Hint::Hint) if self.hides_command(cx, lab) => Some(Hint::Line),
             Some(Hint::Hint | Hint::Line) => (!self.ended(cx)).then_some(Hint::Done),
             Some(Hint::Done) => None,
         }
     }
 
     /// Gives the next help. quorate runs Verify on all nodes, and so it does the Start of a change.
-    pub(super) fn hint(&mut self, cx: &mut Context) -> Vec<Effect> {
+    pub(super) fn hint(&mut self, cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
         let Some(task) = self.open_task(cx).map(|t| t.plan.id.clone()) else { return Vec::new() };
-        let (Some(node), Some(hint)) = (self.node.clone(), self.next_hint(cx)) else {
+        let (Some(node), Some(hint)) = (self.node.clone(), self.next_hint(cx, lab)) else {
             return Vec::new();
         };
 
@@ -57,8 +58,8 @@ impl ByHand {
         } else {
             HandOver::Until { nodes, step }
         };
-        if hint == Hint::Done && !work.skipped_steps(cx).is_empty() {
-            return work.request(cx);
+        if hint == Hint::Done && !required_work::skipped_steps(cx, &work).is_empty() {
+            return required_work::hand_over(cx, work);
         }
 
         // The menu would cover the help.
@@ -72,7 +73,7 @@ impl ByHand {
 
         let mut effects = vec![Effect::Send(RunCommand::RecordHint { node, task, hint })];
         if hint == Hint::Done {
-            effects.extend(work.start(cx));
+            effects.extend(hand_over::start(cx, work));
         }
         effects
     }

@@ -18,27 +18,27 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{Context, Effect},
-        lab::repair_shell,
+        lab::{LabState, repair_shell},
     },
 };
 
 impl ByHand {
     /// Called after shell output.
-    pub(super) fn on_prompt(&mut self, cx: &Context) -> Vec<Effect> {
+    pub(super) fn on_prompt(&mut self, cx: &Context, lab: &LabState) -> Vec<Effect> {
         let Some(prompt) = self.shell.terminal.prompt() else { return Vec::new() };
         let lines = self.shell.terminal.take_lines(&prompt);
         let is_first = self.shell.has_root_prompt.replace(prompt.ends_with('#')).is_none();
 
-        if is_first && let Some(command) = repair_shell::redirect_etcdctl(cx) {
-            return self.send_input(cx, (command + "\r").into_bytes());
+        if is_first && let Some(command) = repair_shell::redirect_etcdctl(cx, lab) {
+            return self.send_input(cx, lab, (command + "\r").into_bytes());
         }
         if lines.is_empty() {
             return Vec::new();
         }
-        self.judge(cx, &lines.iter().map(String::as_str).collect::<Vec<_>>())
+        self.judge(cx, lab, &lines.iter().map(String::as_str).collect::<Vec<_>>())
     }
 
-    fn judge(&mut self, cx: &Context, lines: &[&str]) -> Vec<Effect> {
+    fn judge(&mut self, cx: &Context, lab: &LabState, lines: &[&str]) -> Vec<Effect> {
         let Some(node) = self.node(cx) else { return Vec::new() };
         let shell = ShellContext {
             node: &node.plan,
@@ -49,7 +49,7 @@ impl ByHand {
         };
 
         let is_verifying = self.step == Some(Step::Verify) && self.watch_state(cx).is_some();
-        let awaits_proof = (self.follows_setup || is_verifying) && !self.done(cx);
+        let awaits_proof = (self.follows_setup || is_verifying) && !self.done(cx, lab);
         if awaits_proof && shell.lists_all_members(lines) {
             self.shell.mistake = None;
             return vec![Effect::Send(RunCommand::MembersListed(node.plan.name.clone()))];
@@ -106,9 +106,9 @@ impl ByHand {
     }
 
     /// The correction, unless it does a task of the checklist.
-    pub(super) fn correction_without_task(&self, cx: &Context) -> Option<String> {
+    pub(super) fn correction_without_task(&self, cx: &Context, lab: &LabState) -> Option<String> {
         let is_apart = self.shell.mistake.as_ref()?.correction == Some(Correction::SetAddress);
-        self.correction(cx).filter(|_| is_apart && !self.hides_command(cx))
+        self.correction(cx).filter(|_| is_apart && !self.hides_command(cx, lab))
     }
 
     /// The checklist's open commands up to the installation, so that it causes no new mistake.

@@ -13,6 +13,7 @@ use crate::{
             text::cells,
             theme::Theme,
         },
+        lab::LabState,
         run::widgets::step_panels,
     },
 };
@@ -63,7 +64,7 @@ impl ByHand {
         self.is_enlarged || self.shell.terminal.is_full_screen()
     }
 
-    pub(super) fn areas(&self, cx: &Context, body: Rect) -> Areas {
+    pub(super) fn areas(&self, cx: &Context, lab: &LabState, body: Rect) -> Areas {
         if self.follows_setup && !self.has_large_shell() {
             return self.setup_areas(cx, body);
         }
@@ -75,7 +76,7 @@ impl ByHand {
             0
         } else if self.has_large_shell() {
             let lines =
-                view::next_task(self, cx, &Theme::new(false), Panel::inner(body).width.into());
+                view::next_task(self, cx, lab, &Theme::new(false), Panel::inner(body).width.into());
             (cells(lines.len()).max(1) + FRAME_ROWS).min(body.height * 2 / 5)
         } else if self.step.is_some() {
             CHECKLIST_ROWS
@@ -112,25 +113,26 @@ impl ByHand {
         self.step == Some(Step::Verify) && body.width >= MIN_WIDTH_FOR_SIDEBAR
     }
 
-    fn window_areas(&self, cx: &Context) -> Areas {
-        let extras = Extras { sidebar: !self.fills_window(cx), ..Extras::default() };
+    fn window_areas(&self, cx: &Context, lab: &LabState) -> Areas {
+        let extras = Extras { sidebar: !self.fills_window(cx, lab), ..Extras::default() };
         let parts = Parts::new(Rect::new(0, 0, cx.window.0, cx.window.1), extras);
         self.areas(
             cx,
+            lab,
             if self.follows_setup { parts.body.union(parts.status_line) } else { parts.body },
         )
     }
 
     /// The shell's size in rows and columns. At least 2×2, because emulators cannot handle less.
-    pub(super) fn shell_size(&self, cx: &Context) -> (u16, u16) {
-        let areas = self.window_areas(cx);
+    pub(super) fn shell_size(&self, cx: &Context, lab: &LabState) -> (u16, u16) {
+        let areas = self.window_areas(cx, lab);
         let shell = Panel::inner(areas.shell);
         // Without sides or padding, the mouse copies only the shell's own text.
         let width = if self.is_enlarged { areas.shell.width } else { shell.width };
         ((shell.height + u16::from(areas.is_joined)).max(2), width.max(2))
     }
 
-    pub(super) fn lesson_covers_shell(&self, cx: &Context) -> bool {
-        !self.has_large_shell() && !self.window_areas(cx).is_side_by_side()
+    pub(super) fn lesson_covers_shell(&self, cx: &Context, lab: &LabState) -> bool {
+        !self.has_large_shell() && !self.window_areas(cx, lab).is_side_by_side()
     }
 }

@@ -7,7 +7,7 @@ use crate::{
     event::{Hint, Step, words::capitalize},
     ui::screen::{
         frame::{
-            Context, Effect, Form, Overlay,
+            Context, Effect, Form, HandOver, Overlay,
             form::{controls::Controls, focus::Focus, view::FormView},
         },
         kit::{
@@ -19,8 +19,8 @@ use crate::{
             text::cells,
             theme::Theme,
         },
-        lab::predictions,
-        run::hand_over::{self, HandOver},
+        lab::{LabState, predictions, required_work},
+        run::hand_over,
     },
 };
 
@@ -43,13 +43,13 @@ impl ByHand {
 
     /// No entry moves while the menu is open: users count their key presses. The answers to a
     /// question that arrives meanwhile go to the end.
-    pub(super) fn update_menu(&mut self, cx: &Context) {
+    pub(super) fn update_menu(&mut self, cx: &Context, lab: &LabState) {
         if !self.has_menu() {
             return self.menu.clear();
         }
 
         let is_new = self.menu.is_empty();
-        for item in self.menu_entries(cx) {
+        for item in self.menu_entries(cx, lab) {
             let is_late = matches!(item.0, MenuEntry::Predict(..) | MenuEntry::Continue);
             if is_new || (is_late && !self.menu.contains(&item)) {
                 self.menu.push(item);
@@ -57,8 +57,8 @@ impl ByHand {
         }
     }
 
-    fn menu_entries(&self, cx: &Context) -> Vec<(MenuEntry, String)> {
-        let is_over = self.done(cx) || !cx.running();
+    fn menu_entries(&self, cx: &Context, lab: &LabState) -> Vec<(MenuEntry, String)> {
+        let is_over = self.done(cx, lab) || !cx.running();
         let mut entries = Vec::new();
         if is_over {
             entries.push((MenuEntry::Continue, "Continue".to_owned()));
@@ -75,7 +75,7 @@ impl ByHand {
                 ));
             }
         }
-        if let Some(hint @ (Hint::Hint | Hint::Line)) = self.next_hint(cx)
+        if let Some(hint @ (Hint::Hint | Hint::Line)) = self.next_hint(cx, lab)
             && (self.open_task(cx).is_some() || self.tasks(cx).is_empty())
         {
             entries.push((MenuEntry::Hint, capitalize(help::label(hint))));
@@ -113,7 +113,9 @@ impl ByHand {
         if step < Step::Start {
             offers.push((here(Step::Start), format!("finish {node}")));
         }
-        if step < Step::Verify && HandOver::Rest.skipped_steps(cx) == [Step::Verify] {
+        if step < Step::Verify
+            && required_work::skipped_steps(cx, &HandOver::Rest) == [Step::Verify]
+        {
             offers.push((HandOver::AllButVerify, "do the rest, except Verify".to_owned()));
         } else {
             offers.push((HandOver::Rest, "do the rest".to_owned()));
@@ -121,11 +123,13 @@ impl ByHand {
         offers
     }
 
-    pub(super) fn menu_status(&self, cx: &Context) -> &'static str {
-        match self.focused(cx) {
+    pub(super) fn menu_status(&self, cx: &Context, lab: &LabState) -> &'static str {
+        match self.focused(cx, lab) {
             Some(MenuEntry::Predict(..)) => "A wrong prediction costs nothing.",
             Some(MenuEntry::Hint) if cx.is_lab() => "The report notes the help that you use.",
-            Some(MenuEntry::HandOver(work)) if !work.skipped_steps(cx).is_empty() => {
+            Some(MenuEntry::HandOver(work))
+                if !required_work::skipped_steps(cx, &work).is_empty() =>
+            {
                 "This skips work that the lab requires by hand."
             }
             Some(MenuEntry::HandOver(_)) => "The steps that you have finished stay yours.",
@@ -150,10 +154,10 @@ pub(super) fn key_hints(cx: &Context) -> Vec<KeyHint> {
     ]
 }
 
-impl Form for ByHand {
+impl Form<LabState> for ByHand {
     type Id = MenuEntry;
 
-    fn controls(&self, cx: &Context) -> Controls<MenuEntry> {
+    fn controls(&self, cx: &Context, _: &LabState) -> Controls<MenuEntry> {
         let mut menu = Controls::new();
         if !self.has_menu() {
             return menu;
@@ -167,13 +171,13 @@ impl Form for ByHand {
         if member_keys(total).len() < total { menu.picker(total, cx.node) } else { menu }
     }
 
-    fn activate(&mut self, cx: &mut Context, entry: &MenuEntry) -> Vec<Effect> {
+    fn activate(&mut self, cx: &mut Context, lab: &mut LabState, entry: &MenuEntry) -> Vec<Effect> {
         self.in_shell = self.shell.ended.is_none();
         self.focus.reset();
         self.menu.clear();
         match entry {
-            MenuEntry::Shell => self.enter_shell(cx),
-            MenuEntry::Continue => self.leave(cx),
+            MenuEntry::Shell => self.enter_shell(cx, lab),
+            MenuEntry::Continue => self.leave(cx, lab),
             MenuEntry::Predict(step, answer) if predictions::open_about(cx, *step).is_some() => {
                 vec![predictions::predict(answer.clone())]
             }
@@ -182,15 +186,14 @@ impl Form for ByHand {
                 cx.notice = Some("It is too late to predict: the step has begun.".to_owned());
                 Vec::new()
             }
-            MenuEntry::Hint => self.hint(cx),
+            MenuEntry::Hint => self.hint(cx, lab),
             MenuEntry::Lesson => {
-                cx.lesson = None;
                 cx.open_overlay(Overlay::Why);
                 Vec::new()
             }
             MenuEntry::HandOver(work) => {
                 self.shell.mistake = None;
-                work.clone().request(cx)
+                required_work::hand_over(cx, work.clone())
             }
             MenuEntry::Quit => self.quit(cx),
         }
@@ -202,13 +205,20 @@ impl Form for ByHand {
 }
 
 /// An open question is the menu's title.
-pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+pub(super) fn draw(
+    page: &ByHand,
+    cx: &Context,
+    lab: &LabState,
+    theme: &Theme,
+    area: Rect,
+    buf: &mut Buffer,
+) {
     let title = page.open_question(cx).map_or("Menu", |question| question.text.as_str());
-    FormView::new(page, cx, theme).list_panel(&mut RowWriter::new(area, buf), title);
+    FormView::new(page, cx, lab, theme).list_panel(&mut RowWriter::new(area, buf), title);
 }
 
 /// Takes the menu's rows from the bottom of `area`.
-pub(super) fn split(page: &ByHand, cx: &Context, area: Rect) -> (Rect, Rect) {
-    let entries = cells(page.controls(cx).outline.controls.len());
+pub(super) fn split(page: &ByHand, cx: &Context, lab: &LabState, area: Rect) -> (Rect, Rect) {
+    let entries = cells(page.controls(cx, lab).outline.controls.len());
     split_bottom(area, if entries > 0 { entries + FRAME_ROWS } else { 0 })
 }

@@ -9,6 +9,7 @@ use crate::{
     ui::screen::{
         frame::{Context, Effect},
         kit::{key_hint::KeyHint, keymap::Command, text},
+        lab::LabState,
     },
 };
 
@@ -101,26 +102,26 @@ impl ByHand {
     }
 
     /// The time until the shell's screen is recorded; `None` unless it has changed.
-    pub(crate) fn recording_due_in(&self, cx: &Context) -> Option<Duration> {
+    pub(crate) fn recording_due_in(&self, cx: &Context, lab: &LabState) -> Option<Duration> {
         // The scrollback has what was on the screen before the recording began.
         if self.shell.terminal.is_scrolled() {
             return None;
         }
         let Some((last, at)) = &self.recording.as_ref()?.last else { return Some(Duration::ZERO) };
-        (*last != self.capture(cx)?).then(|| (*at + MIN_INTERVAL).saturating_sub(cx.now))
+        (*last != self.capture(lab)?).then(|| (*at + MIN_INTERVAL).saturating_sub(cx.now))
     }
 
-    pub(crate) fn record_if_due(&mut self, cx: &Context) -> Option<Effect> {
-        if !self.recording_due_in(cx)?.is_zero() {
+    pub(crate) fn record_if_due(&mut self, cx: &Context, lab: &LabState) -> Option<Effect> {
+        if !self.recording_due_in(cx, lab)?.is_zero() {
             return None;
         }
-        let screen = self.capture(cx)?;
+        let screen = self.capture(lab)?;
         self.recording = Some(Recording { last: Some((screen.clone(), cx.now)) });
         Some(record(screen))
     }
 
-    fn capture(&self, cx: &Context) -> Option<Detail> {
-        let exercise = cx.live.shell.as_ref().map(|shell| ShellPurpose::Exercise(shell.progress()));
+    fn capture(&self, lab: &LabState) -> Option<Detail> {
+        let exercise = lab.shell.as_ref().map(|shell| ShellPurpose::Exercise(shell.progress()));
         let purpose = self.step.map(|step| ShellPurpose::Step { step }).or(exercise);
         Some(Detail::ShellScreen {
             node: self.node.clone()?,
@@ -136,17 +137,17 @@ impl ByHand {
 
     /// Shows recorded rows in a replay. If the window is too small for all of them, the top rows
     /// scroll out; an editor keeps them.
-    pub(crate) fn show_recorded(&mut self, cx: &Context, rows: &[String]) {
+    pub(crate) fn show_recorded(&mut self, cx: &Context, lab: &LabState, rows: &[String]) {
         if cx.run.shell_is_full_screen {
             self.shell.on_output(ALTERNATE_SCREEN);
-            let (height, width) = self.shell_size(cx);
+            let (height, width) = self.shell_size(cx, lab);
             self.shell.terminal.resize(height, width);
             // A replay always has a status line, whose row a live setup gives to the shell.
             let height = usize::from(height) - usize::from(self.follows_setup);
             return self.shell.on_output(fit_editor(rows, height, width.into()).as_bytes());
         }
 
-        let (height, width) = self.shell_size(cx);
+        let (height, width) = self.shell_size(cx, lab);
         self.shell.terminal = Emulator::new(height, width);
         self.shell.on_output(rows.join("\r\n").as_bytes());
     }

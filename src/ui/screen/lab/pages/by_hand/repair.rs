@@ -6,33 +6,39 @@ use super::ByHand;
 use crate::{
     base::shell_rows,
     ui::screen::{
-        cluster::live::{self, findings},
         frame::Context,
         kit::{row_writer::RowWriter, text, theme::Theme},
-        lab::{exercise::help, repair_shell},
+        lab::{LabState, exercise::help, repair_shell},
+        run::polls,
     },
 };
 
 /// Width of a checklist item, in cells.
 const GOAL_WIDTH: usize = 24;
 
-pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let checklist = repair_shell::checklist(cx);
-    let advice = advice(page, cx, theme, writer.width());
+pub(super) fn draw(
+    page: &ByHand,
+    cx: &Context,
+    lab: &LabState,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
+    let checklist = repair_shell::checklist(cx, lab);
+    let advice = advice(page, cx, lab, theme, writer.width());
 
     // In a small window, leave out the headline to make room for the checklist.
     if writer.rows_left() > checklist.len() + advice.len().max(2)
-        && let Some(status) = live::status(cx)
+        && let Some(status) = polls::status(cx)
     {
-        for line in text::wrap(&live::headline(cx, status), writer.width(), "", "") {
+        for line in text::wrap(&polls::headline(cx, status), writer.width(), "", "") {
             writer.line(Span::styled(line, theme.strong));
         }
     }
 
     writer.lines(checklist.iter().map(|check| check_line(check, theme)));
 
-    if page.done(cx) {
-        let done = match live::down_members(cx).first() {
+    if page.done(cx, lab) {
+        let done = match polls::down_members(cx).first() {
             Some(next) => format!("Done here. {} is next.", next.name),
             None => "All done.".to_owned(),
         };
@@ -47,14 +53,15 @@ pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowW
 pub(super) fn next_task(
     page: &ByHand,
     cx: &Context,
+    lab: &LabState,
     theme: &Theme,
     width: usize,
 ) -> Vec<Line<'static>> {
-    let checklist = repair_shell::checklist(cx);
+    let checklist = repair_shell::checklist(cx, lab);
     let Some(open) = checklist.iter().find(|check| check.passed != Some(true)) else {
         return vec![Line::styled("Done here.", theme.strong)];
     };
-    std::iter::once(check_line(open, theme)).chain(advice(page, cx, theme, width)).collect()
+    std::iter::once(check_line(open, theme)).chain(advice(page, cx, lab, theme, width)).collect()
 }
 
 fn check_line(check: &repair_shell::Check, theme: &Theme) -> Line<'static> {
@@ -68,15 +75,21 @@ fn check_line(check: &repair_shell::Check, theme: &Theme) -> Line<'static> {
 }
 
 /// The help that the user has asked for, and what to do next.
-fn advice(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+fn advice(
+    page: &ByHand,
+    cx: &Context,
+    lab: &LabState,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
     let wrap = |text: &str| text::wrap(text, width, "", "");
-    let help = help::for_fault(cx).map(|help| wrap(&help)).unwrap_or_default();
-    let next_action = if let Some(command) = repair_shell::next_command(cx) {
+    let help = help::for_fault(cx, lab).map(|help| wrap(&help)).unwrap_or_default();
+    let next_action = if let Some(command) = repair_shell::next_command(cx, lab) {
         shell_rows::wrap(&command, "", width)
-    } else if repair_shell::guided_repair(cx).is_some() {
+    } else if repair_shell::guided_repair(lab).is_some() {
         wrap("Press F2, then g: guided mode shows each command, on the right node.")
     } else {
-        remedy(page, cx).map(|remedy| wrap(&remedy)).unwrap_or_default()
+        remedy(page, lab).map(|remedy| wrap(&remedy)).unwrap_or_default()
     };
 
     let help = help.into_iter().map(|row| Line::styled(row, theme.warn));
@@ -85,10 +98,9 @@ fn advice(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<
 }
 
 /// The remedy of the first finding about the shell's node, or else about the whole cluster.
-fn remedy(page: &ByHand, cx: &Context) -> Option<String> {
-    let faults = findings::current(cx).into_iter().filter(|found| found.diagnosis.is_blocker());
-    let first = faults.min_by_key(|found| found.finding.node != page.node)?.finding;
-    (first.node.is_none() || first.node == page.node).then_some(first.remedy)
+fn remedy(page: &ByHand, lab: &LabState) -> Option<String> {
+    let first = lab.shell.as_ref()?.faults.iter().min_by_key(|fault| fault.node != page.node)?;
+    (first.node.is_none() || first.node == page.node).then(|| first.remedy.clone())
 }
 
 /// Where to look for a fault's cause, without giving it away.
@@ -104,13 +116,13 @@ pub(super) fn draw_sidebar(theme: &Theme, writer: &mut RowWriter<'_>) {
     }
 }
 
-pub(super) fn status_line(cx: &Context, node: &str) -> String {
-    if cx.live.exam().is_some() {
+pub(super) fn status_line(cx: &Context, lab: &LabState, node: &str) -> String {
+    if lab.exam().is_some() {
         return "To hand it in, or for another node's shell, press F2, then Enter twice."
             .to_owned();
     }
-    let has_help = help::next(cx).is_some();
-    match (&cx.live.last_result, repair_shell::is_done(cx)) {
+    let has_help = help::next(cx, lab).is_some();
+    match (&lab.last_result, repair_shell::is_done(cx, lab)) {
         (Some(repair), true) => repair.clone(),
         (None, true) => format!("{node} is up."),
         _ if has_help => format!("Checking {node} every 3 s. For help, press F2, then h."),

@@ -8,6 +8,7 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{Context, Effect, PageId, StepStatus},
+        lab::LabState,
         run::hand_over,
     },
 };
@@ -17,6 +18,7 @@ impl ByHand {
     pub(super) fn open_setup(
         &mut self,
         cx: &mut Context,
+        lab: &mut LabState,
         node: MemberName,
         step: Step,
     ) -> Vec<Effect> {
@@ -26,39 +28,44 @@ impl ByHand {
         self.return_to = std::mem::replace(&mut cx.page, PageId::ByHand);
         cx.overlay = None;
         self.step = Some(step);
-        self.mark_as_read(cx);
-        self.switch_to(cx, node)
+        self.mark_as_read(cx, lab);
+        self.switch_to(cx, lab, node)
     }
 
-    pub(super) fn switch_to_index(&mut self, cx: &mut Context, index: usize) -> Vec<Effect> {
+    pub(super) fn switch_to_index(
+        &mut self,
+        cx: &mut Context,
+        lab: &mut LabState,
+        index: usize,
+    ) -> Vec<Effect> {
         let Some(node) = cx.run.nodes.get(index) else { return Vec::new() };
         let name = node.plan.name.clone();
         // After a step, the next lesson appears at once. It waits for a user who leaves right then.
         if self.has_worked_here || self.next_node(cx).is_some() {
-            self.mark_as_read(cx);
+            self.mark_as_read(cx, lab);
         }
-        self.switch_to(cx, name)
+        self.switch_to(cx, lab, name)
     }
 
-    fn switch_to(&mut self, cx: &mut Context, node: MemberName) -> Vec<Effect> {
+    fn switch_to(&mut self, cx: &mut Context, lab: &mut LabState, node: MemberName) -> Vec<Effect> {
         cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
         let opened = self.show_current_step(cx, &node);
-        let mut effects = self.swap_shell(cx, &node);
+        let mut effects = self.swap_shell(cx, lab, &node);
         if cx.running() {
             effects.extend([Effect::Send(RunCommand::Follow(node)), opened]);
         }
-        effects.extend(self.on_prompt(cx));
+        effects.extend(self.on_prompt(cx, lab));
         effects
     }
 
     /// Moves on once the selected node has reached another step.
-    pub(super) fn follow_step(&mut self, cx: &mut Context) -> Option<Effect> {
+    pub(super) fn follow_step(&mut self, cx: &mut Context, lab: &mut LabState) -> Option<Effect> {
         let node = self.node.clone().filter(|_| self.follows_setup && cx.running())?;
         if self.step == Some(cx.run.current_step(&node)) {
             return None;
         }
         if self.has_worked_here {
-            self.mark_as_read(cx);
+            self.mark_as_read(cx, lab);
         }
         if cx.run.current_step(&node) == Step::Verify {
             // All work that was handed over is done.
@@ -83,6 +90,12 @@ impl ByHand {
     pub(super) fn step_state(&self, cx: &Context) -> Option<StepState> {
         let node = self.node.as_ref().filter(|_| self.follows_setup)?;
         Some(cx.run.step_state(node, self.step?))
+    }
+
+    /// The selected node's step in a setup, unless it is done or quorate runs it.
+    pub(crate) fn open_step(&self, cx: &Context) -> Option<Step> {
+        let is_open = matches!(self.step_state(cx)?, StepState::Open | StepState::WaitsForQuorum);
+        self.step.filter(|_| is_open)
     }
 
     /// The node to continue on, with its number, once nothing is left to type on this one.

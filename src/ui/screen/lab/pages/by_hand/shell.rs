@@ -18,6 +18,7 @@ use crate::{
     ui::screen::{
         frame::{Context, Effect, PageId},
         kit::keymap::Command,
+        lab::LabState,
     },
 };
 
@@ -56,10 +57,10 @@ impl Shell {
 
 impl ByHand {
     /// Starts a new shell on the selected node.
-    pub(super) fn start_shell(&mut self, cx: &Context) -> Vec<Effect> {
+    pub(super) fn start_shell(&mut self, cx: &Context, lab: &LabState) -> Vec<Effect> {
         self.shell = Shell::default();
         self.in_shell = true;
-        let (rows, columns) = self.shell_size(cx);
+        let (rows, columns) = self.shell_size(cx, lab);
         self.shell.terminal.resize(rows, columns);
 
         // Exercises, repairs and an operator's scripts are written for root.
@@ -70,23 +71,23 @@ impl ByHand {
     }
 
     /// Gives the shell the keys, and replaces one that has ended.
-    pub(super) fn enter_shell(&mut self, cx: &Context) -> Vec<Effect> {
+    pub(super) fn enter_shell(&mut self, cx: &Context, lab: &LabState) -> Vec<Effect> {
         self.in_shell = true;
-        if self.shell.ended.is_some() { self.start_shell(cx) } else { Vec::new() }
+        if self.shell.ended.is_some() { self.start_shell(cx, lab) } else { Vec::new() }
     }
 
     /// Resizes the shell if its panel has another size by now.
-    pub(super) fn fit_shell(&mut self, cx: &Context) -> Option<Effect> {
-        self.resize_due_in(cx).filter(Duration::is_zero)?;
-        let (rows, columns) = self.shell_size(cx);
+    pub(super) fn fit_shell(&mut self, cx: &Context, lab: &LabState) -> Option<Effect> {
+        self.resize_due_in(cx, lab).filter(Duration::is_zero)?;
+        let (rows, columns) = self.shell_size(cx, lab);
         self.shell.terminal.resize(rows, columns);
         Some(Effect::ResizeShell { node: self.node.clone()?, rows, columns })
     }
 
     /// `None` if the shell has the size of its panel.
-    pub(crate) fn resize_due_in(&self, cx: &Context) -> Option<Duration> {
+    pub(crate) fn resize_due_in(&self, cx: &Context, lab: &LabState) -> Option<Duration> {
         let screen = self.shell.terminal.screen();
-        if cx.page != PageId::ByHand || screen.size() == self.shell_size(cx) {
+        if cx.page != PageId::ByHand || screen.size() == self.shell_size(cx, lab) {
             return None;
         }
         let pause = (self.shell.last_output_at + EDITOR_PAUSE).saturating_sub(cx.now);
@@ -94,16 +95,21 @@ impl ByHand {
     }
 
     /// Shows the shell on `node`, and keeps the one that was shown.
-    pub(super) fn swap_shell(&mut self, cx: &Context, node: &MemberName) -> Vec<Effect> {
+    pub(super) fn swap_shell(
+        &mut self,
+        cx: &Context,
+        lab: &LabState,
+        node: &MemberName,
+    ) -> Vec<Effect> {
         if let Some(previous) = self.node.replace(node.clone()) {
             self.other_shells.insert(previous, std::mem::take(&mut self.shell));
         }
         match self.other_shells.remove(node) {
             Some(shell) => {
                 self.shell = shell;
-                self.enter_shell(cx)
+                self.enter_shell(cx, lab)
             }
-            None => self.start_shell(cx),
+            None => self.start_shell(cx, lab),
         }
     }
 
@@ -118,6 +124,7 @@ impl ByHand {
     pub(crate) fn on_output(
         &mut self,
         cx: &Context,
+        lab: &LabState,
         node: &MemberName,
         bytes: &[u8],
     ) -> Vec<Effect> {
@@ -125,7 +132,7 @@ impl ByHand {
             shell.on_output(bytes);
             shell.last_output_at = cx.now;
         }
-        self.on_prompt(cx)
+        self.on_prompt(cx, lab)
     }
 
     pub(crate) fn on_silent(&mut self, cx: &mut Context, node: &MemberName, is_silent: bool) {
@@ -158,6 +165,7 @@ impl ByHand {
     pub(crate) fn on_ended(
         &mut self,
         cx: &mut Context,
+        lab: &mut LabState,
         node: &MemberName,
         failure: Option<&str>,
     ) -> Vec<Effect> {
@@ -179,14 +187,23 @@ impl ByHand {
         self.menu.clear();
         // A shell that ends before its first prompt has printed the reason.
         let has_exited = failure.is_none() && self.shell.has_root_prompt.is_some();
-        if has_exited && self.return_to == PageId::Cluster { self.leave(cx) } else { Vec::new() }
+        if has_exited && self.return_to == PageId::Cluster {
+            self.leave(cx, lab)
+        } else {
+            Vec::new()
+        }
     }
 
     /// Handles a key that is none of quorate's commands.
-    pub(crate) fn on_key(&mut self, cx: &mut Context, key: &KeyEvent) -> Vec<Effect> {
+    pub(crate) fn on_key(
+        &mut self,
+        cx: &mut Context,
+        lab: &mut LabState,
+        key: &KeyEvent,
+    ) -> Vec<Effect> {
         let is_at_prompt = self.shell.terminal.prompt().is_some();
-        if key.code == KeyCode::Enter && is_at_prompt && self.done(cx) {
-            return self.leave(cx);
+        if key.code == KeyCode::Enter && is_at_prompt && self.done(cx, lab) {
+            return self.leave(cx, lab);
         }
 
         self.in_shell = true;
@@ -196,7 +213,7 @@ impl ByHand {
             KeyCode::PageDown if !terminal.is_full_screen() => self.scroll(Command::PageDown),
             _ => {
                 let bytes = encode_key(key, terminal.screen().application_cursor());
-                return self.send_input(cx, bytes);
+                return self.send_input(cx, lab, bytes);
             }
         }
         Vec::new()
@@ -214,12 +231,18 @@ impl ByHand {
     }
 
     /// As in other terminals, an editor or a pager gets the wheel as arrow keys.
-    pub(crate) fn on_wheel(&mut self, cx: &Context, arrow: Command, rows: usize) -> Vec<Effect> {
+    pub(crate) fn on_wheel(
+        &mut self,
+        cx: &Context,
+        lab: &LabState,
+        arrow: Command,
+        rows: usize,
+    ) -> Vec<Effect> {
         let terminal = &mut self.shell.terminal;
         if terminal.is_full_screen() {
             let code = if arrow == Command::Up { KeyCode::Up } else { KeyCode::Down };
             let bytes = encode_key(&code.into(), terminal.screen().application_cursor());
-            return self.send_input(cx, bytes.repeat(rows));
+            return self.send_input(cx, lab, bytes.repeat(rows));
         }
 
         if arrow == Command::Up {
@@ -230,7 +253,7 @@ impl ByHand {
         Vec::new()
     }
 
-    pub(crate) fn paste(&mut self, cx: &Context, text: &str) -> Vec<Effect> {
+    pub(crate) fn paste(&mut self, cx: &Context, lab: &LabState, text: &str) -> Vec<Effect> {
         let terminal = &mut self.shell.terminal;
         terminal.scroll_to_end();
 
@@ -240,17 +263,22 @@ impl ByHand {
             split_here_document(text).filter(|_| is_at_prompt).unwrap_or(("", text));
         let mut bytes = encode_paste(typed, false);
         bytes.extend(encode_paste(pasted, terminal.screen().bracketed_paste()));
-        self.send_input(cx, bytes)
+        self.send_input(cx, lab, bytes)
     }
 
     /// Enter may have completed a task, so it triggers a check.
-    pub(super) fn send_input(&mut self, cx: &Context, bytes: Vec<u8>) -> Vec<Effect> {
+    pub(super) fn send_input(
+        &mut self,
+        cx: &Context,
+        lab: &LabState,
+        bytes: Vec<u8>,
+    ) -> Vec<Effect> {
         let Some(node) = self.node.clone().filter(|_| !bytes.is_empty()) else { return Vec::new() };
         self.shell.terminal.on_input(&bytes);
         let is_submitted = bytes.contains(&b'\r');
         self.has_worked_here |= is_submitted;
-        if is_submitted && self.lesson_covers_shell(cx) {
-            self.mark_as_read(cx);
+        if is_submitted && self.lesson_covers_shell(cx, lab) {
+            self.mark_as_read(cx, lab);
         }
 
         let mut effects = vec![Effect::ShellInput(node, bytes)];

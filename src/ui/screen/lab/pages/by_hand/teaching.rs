@@ -12,7 +12,10 @@ use crate::{
     ui::screen::{
         frame::Context,
         kit::{text, theme::Theme},
-        lab::predictions::{self, view as prediction},
+        lab::{
+            LabState,
+            predictions::{self, view as prediction},
+        },
         run::widgets::lesson,
     },
 };
@@ -38,13 +41,13 @@ impl ByHand {
     }
 
     /// A lesson would give the answer to its question away, so it waits for that.
-    fn unread_lesson(&self, cx: &Context) -> Option<Step> {
+    fn unread_lesson(&self, cx: &Context, lab: &LabState) -> Option<Step> {
         let step = self
             .step
             .filter(|step| !self.read.lessons.contains(step) && !self.is_correcting(cx))?;
-        let is_known = cx.live.earlier.finished.iter().any(|(_, done)| *done == step);
-        let has_room = self.unread_result(cx).is_none() || !self.lesson_covers_shell(cx);
-        (has_room && !is_known && !self.is_replay && !predictions::awaits_answer(cx, step))
+        let is_known = lab.earlier.finished.iter().any(|(_, done)| *done == step);
+        let has_room = self.unread_result(cx).is_none() || !self.lesson_covers_shell(cx, lab);
+        (has_room && !is_known && !self.is_replay && !predictions::awaits_answer(cx, lab, step))
             .then_some(step)
     }
 
@@ -66,8 +69,8 @@ impl ByHand {
         (is_unread && !self.is_correcting(cx)).then_some(last)
     }
 
-    pub(super) fn mark_as_read(&mut self, cx: &Context) {
-        let lesson = self.unread_lesson(cx);
+    pub(super) fn mark_as_read(&mut self, cx: &Context, lab: &LabState) {
+        let lesson = self.unread_lesson(cx, lab);
         let result = self.unread_result(cx).map(|result| result.question.step);
         self.read.lessons.extend(lesson);
         self.read.results.extend(result);
@@ -79,6 +82,7 @@ impl ByHand {
 pub(super) fn paragraphs(
     page: &ByHand,
     cx: &Context,
+    lab: &LabState,
     theme: &Theme,
     width: usize,
     height: usize,
@@ -96,7 +100,7 @@ pub(super) fn paragraphs(
     }
     let rows_left = height.saturating_sub(paragraphs.concat().len());
     if let Some(question) = page.open_question(cx) {
-        let keys = if predictions::is_required(cx, question.step) {
+        let keys = if predictions::is_required(cx, lab, question.step) {
             " Required: press F2."
         } else {
             " Answer with F2."
@@ -112,7 +116,7 @@ pub(super) fn paragraphs(
             lines.truncate(rows_left);
         }
         paragraphs.push(lines);
-    } else if let Some(step) = page.unread_lesson(cx).filter(|_| rows_left > 0) {
+    } else if let Some(step) = page.unread_lesson(cx, lab).filter(|_| rows_left > 0) {
         let lesson = lesson::of(cx, step);
         let rows = LESSON_CELLS.div_ceil(width.max(1)).min(rows_left - 1);
         let mut lines = wrapped(lesson.headline, theme.strong, width);

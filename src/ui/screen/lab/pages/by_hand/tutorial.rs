@@ -14,6 +14,7 @@ use crate::{
         frame::{Context, StepStatus, prose},
         kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
         lab::{
+            LabState,
             exercise::{exam, help},
             repair_shell,
         },
@@ -24,6 +25,7 @@ pub(super) fn draw(
     page: &ByHand,
     exercise: &Exercise,
     cx: &Context,
+    lab: &LabState,
     theme: &Theme,
     area: Rect,
     buf: &mut Buffer,
@@ -31,29 +33,29 @@ pub(super) fn draw(
     if exercise.is_exam() {
         let panel = Panel::new(&exercise.title).subtitle("exam").active(!page.in_shell);
         let mut writer = panel.draw(theme, area, buf);
-        writer.lines(task(exercise, cx, theme, writer.width()));
+        writer.lines(task(exercise, cx, lab, theme, writer.width()));
         return writer.overflow_hint(theme.muted("… F2, then w: more"));
     }
 
-    let checklist = repair_shell::checklist(cx);
-    let open = repair_shell::open_step(cx).map(|(index, _)| index);
+    let checklist = repair_shell::checklist(cx, lab);
+    let open = repair_shell::open_step(cx, lab).map(|(index, _)| index);
     let progress = match open {
         Some(index) => format!("step {} of {}", index + 1, checklist.len()),
-        None if page.done(cx) => "done".to_owned(),
+        None if page.done(cx, lab) => "done".to_owned(),
         None => "checking".to_owned(),
     };
     let panel = Panel::new(&exercise.title).subtitle(progress).active(!page.in_shell);
     let mut writer = panel.draw(theme, area, buf);
 
-    let mut advice = advice(exercise, cx, theme, writer.width());
-    if page.done(cx) {
+    let mut advice = advice(exercise, cx, lab, theme, writer.width());
+    if page.done(cx, lab) {
         advice.push(Line::styled(theme.key_hint(page.continue_hint()), theme.strong));
     }
 
     // In a small window, the steps around the open one are enough.
     let focus = match open {
         Some(index) => index + 1,
-        None if page.done(cx) => checklist.len(),
+        None if page.done(cx, lab) => checklist.len(),
         None => 0,
     };
     draw_checklist(&checklist, focus, advice.len(), theme, &mut writer);
@@ -98,17 +100,23 @@ fn warning(text: &str, theme: &Theme, width: usize) -> Vec<Line<'static>> {
 }
 
 /// The text of an exam: why the last attempt failed, if it did, then the nodes and the task.
-fn task(exercise: &Exercise, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+fn task(
+    exercise: &Exercise,
+    cx: &Context,
+    lab: &LabState,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
     let Some(exam) = &exercise.exam else { return Vec::new() };
     let mut lines =
-        exam::rejection_reason(cx).map(|text| warning(&text, theme, width)).unwrap_or_default();
+        exam::rejection_reason(lab).map(|text| warning(&text, theme, width)).unwrap_or_default();
 
     let nodes = cx.run.nodes.iter().take(exam.members).map(|node| &node.plan);
     let nodes: Vec<_> = nodes.map(|node| format!("{} {}", node.name, node.address)).collect();
     let nodes = text::wrap(&nodes.join(", "), width, "", "").into_iter();
     lines.extend(nodes.map(|row| Line::styled(row, theme.strong)));
 
-    let task = repair_shell::fill(cx, &exam.task).unwrap_or_default();
+    let task = repair_shell::fill(cx, lab, &exam.task).unwrap_or_default();
     lines.extend(prose::lines(&Block::Text(&task), theme, width));
     lines
 }
@@ -118,44 +126,51 @@ fn task(exercise: &Exercise, cx: &Context, theme: &Theme, width: usize) -> Vec<L
 pub(super) fn advice(
     exercise: &Exercise,
     cx: &Context,
+    lab: &LabState,
     theme: &Theme,
     width: usize,
 ) -> Vec<Line<'static>> {
     let paragraph = |text: &str| {
-        prose::lines(&Block::Text(&repair_shell::fill(cx, text).unwrap_or_default()), theme, width)
+        prose::lines(
+            &Block::Text(&repair_shell::fill(cx, lab, text).unwrap_or_default()),
+            theme,
+            width,
+        )
     };
-    let Some((_, step)) = repair_shell::open_step(cx) else {
-        return if repair_shell::is_done(cx) {
+    let Some((_, step)) = repair_shell::open_step(cx, lab) else {
+        return if repair_shell::is_done(cx, lab) {
             paragraph(&exercise.conclusion)
         } else {
             Vec::new()
         };
     };
 
-    let help = match help::opened_for_step(cx) {
+    let help = match help::opened_for_step(cx, lab) {
         None => Vec::new(),
         Some(Hint::Hint) => {
             let lines = paragraph(&format!("Hint: {}", step.hint)).into_iter();
             lines.map(|line| line.style(theme.warn)).collect()
         }
         Some(Hint::Line | Hint::Done) => {
-            let rows = text::wrap_code(&repair_shell::next_command(cx).unwrap_or_default(), width);
+            let rows =
+                text::wrap_code(&repair_shell::next_command(cx, lab).unwrap_or_default(), width);
             rows.into_iter().map(|row| Line::styled(row, theme.busy)).collect()
         }
     };
 
-    let finding = repair_shell::finding(cx).map(|text| warning(text, theme, width));
+    let finding = repair_shell::finding(lab).map(|text| warning(text, theme, width));
     [paragraph(&step.text), finding.unwrap_or_default(), help].concat()
 }
 
 pub(super) fn draw_sidebar(
     exercise: &Exercise,
     cx: &Context,
+    lab: &LabState,
     theme: &Theme,
     writer: &mut RowWriter<'_>,
 ) {
     if exercise.is_exam() {
-        return draw_exam_sidebar(exercise, cx, theme, writer);
+        return draw_exam_sidebar(exercise, cx, lab, theme, writer);
     }
 
     let help = "Stuck? After F2, h gives a hint, and then the command. F3 types the command. The \
@@ -166,19 +181,25 @@ pub(super) fn draw_sidebar(
     // overlay.
     if cx.overlay.is_some() {
         writer.line(Line::default());
-        writer.lines(advice(exercise, cx, theme, writer.width()));
+        writer.lines(advice(exercise, cx, lab, theme, writer.width()));
     }
 }
 
-fn draw_exam_sidebar(exercise: &Exercise, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_exam_sidebar(
+    exercise: &Exercise,
+    cx: &Context,
+    lab: &LabState,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
     if cx.overlay.is_some() {
-        writer.lines(task(exercise, cx, theme, writer.width()));
+        writer.lines(task(exercise, cx, lab, theme, writer.width()));
         writer.blank();
     }
 
     writer.line(Span::styled("Checked when you hand it in", theme.strong));
     for (index, step) in exercise.steps.iter().enumerate() {
-        let (symbol, style) = match exam::has_met(cx, index) {
+        let (symbol, style) = match exam::has_met(lab, index) {
             Some(true) => ("✓ ", theme.good),
             Some(false) => ("✗ ", theme.bad),
             None => ("· ", theme.plain),

@@ -30,7 +30,7 @@ use crate::{
             text::{self, cells},
             theme::Theme,
         },
-        lab::repair_shell,
+        lab::{LabState, repair_shell},
         run::widgets::lesson,
     },
 };
@@ -38,8 +38,15 @@ use crate::{
 /// Shown in place of the shell in a replay.
 const NOT_RECORDED: &str = "This shell was not recorded.";
 
-pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-    let mut areas = page.areas(cx, body(page, cx, parts));
+pub(crate) fn draw(
+    page: &ByHand,
+    cx: &Context,
+    lab: &LabState,
+    theme: &Theme,
+    parts: &Parts,
+    buf: &mut Buffer,
+) {
+    let mut areas = page.areas(cx, lab, body(page, cx, lab, parts));
     if let (true, Some(node), Some(step)) = (page.follows_setup, &page.node, page.step) {
         if areas.panels.is_empty() {
             progress::draw_tabs(page, cx, node, theme, parts.breadcrumbs, buf);
@@ -49,38 +56,39 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     }
 
     let menu_area;
-    (areas.shell, menu_area) = menu::split(page, cx, areas.shell);
+    (areas.shell, menu_area) = menu::split(page, cx, lab, areas.shell);
     if areas.shell.height <= FRAME_ROWS && !areas.is_side_by_side() {
         areas.checklist.height += std::mem::take(&mut areas.shell.height);
     }
 
     let lines = if page.has_large_shell() {
-        Some(next_task(page, cx, theme, Panel::inner(areas.checklist).width.into()))
+        Some(next_task(page, cx, lab, theme, Panel::inner(areas.checklist).width.into()))
     } else if let Some(step) = page.step {
         let limit = if page.shell.terminal.is_scrolled() { 0 } else { u16::MAX };
         // Only the current task and the texts about it can take rows from the shell's half.
         let rows = (areas.checklist.height + areas.shell.height)
             .saturating_sub(buf.area.height / 2 + FRAME_ROWS);
-        let lines = step_lines(page, cx, theme, step, areas.with_checklist_rows(rows.min(limit)));
+        let lines =
+            step_lines(page, cx, lab, theme, step, areas.with_checklist_rows(rows.min(limit)));
         areas = areas.with_checklist_rows(cells(lines.len()).min(limit));
         Some(lines)
     } else {
         None
     };
 
-    draw_checklist(page, cx, theme, lines, areas.checklist, buf);
+    draw_checklist(page, cx, lab, theme, lines, areas.checklist, buf);
     if areas.shell.height > FRAME_ROWS {
         draw_shell(page, cx, theme, areas, buf);
     }
     if page.has_menu() {
-        menu::draw(page, cx, theme, menu_area, buf);
+        menu::draw(page, cx, lab, theme, menu_area, buf);
     }
 }
 
 /// A setup by hand takes the row of the status line, while that is empty.
-fn body(page: &ByHand, cx: &Context, parts: &Parts) -> Rect {
+fn body(page: &ByHand, cx: &Context, lab: &LabState, parts: &Parts) -> Rect {
     let is_covered = cx.notice.is_some() || !cx.dialogs.is_empty() || cx.overlay.is_some();
-    let has_status = is_covered || page.is_replay || !page.status_line(cx).is_empty();
+    let has_status = is_covered || page.is_replay || !page.status_line(cx, lab).is_empty();
     Rect { height: parts.body.height + u16::from(!has_status), ..parts.body }
 }
 
@@ -88,15 +96,16 @@ fn body(page: &ByHand, cx: &Context, parts: &Parts) -> Rect {
 fn draw_checklist(
     page: &ByHand,
     cx: &Context,
+    lab: &LabState,
     theme: &Theme,
     lines: Option<Vec<Line<'static>>>,
     area: Rect,
     buf: &mut Buffer,
 ) {
-    let title = match repair_shell::tutorial(cx) {
+    let title = match repair_shell::tutorial(lab) {
         _ if area.is_empty() => return,
         Some(exercise) if lines.is_none() => {
-            return tutorial::draw(page, exercise, cx, theme, area, buf);
+            return tutorial::draw(page, exercise, cx, lab, theme, area, buf);
         }
         Some(exercise) => exercise.title.as_str(),
         None => page.step.map_or("Repair", |step| title(cx, step)),
@@ -106,9 +115,9 @@ fn draw_checklist(
     let mut writer = panel.draw(theme, area, buf);
     match lines {
         Some(lines) => writer.lines(lines),
-        None => repair::draw(page, cx, theme, &mut writer),
+        None => repair::draw(page, cx, lab, theme, &mut writer),
     }
-    let key = if repair_shell::tutorial(cx).is_some() { 'w' } else { 'v' };
+    let key = if repair_shell::tutorial(lab).is_some() { 'w' } else { 'v' };
     writer.overflow_hint(theme.muted(format!("  … F2, then {key}: more")));
 }
 
@@ -163,6 +172,7 @@ fn paused_kind(cx: &Context) -> Option<ChangeKind> {
 fn step_lines(
     page: &ByHand,
     cx: &Context,
+    lab: &LabState,
     theme: &Theme,
     step: Step,
     areas: Areas,
@@ -172,12 +182,12 @@ fn step_lines(
     let gap = Vec::from_iter(areas.is_side_by_side().then(Line::default));
 
     let note = if page.follows_setup { Vec::new() } else { step_note(cx, step) };
-    let mut advice = advice::lines(page, cx, theme, &note, width);
+    let mut advice = advice::lines(page, cx, lab, theme, &note, width);
     if advice.is_empty() {
         advice = advice::on_start(page, cx, theme, width, areas.is_side_by_side());
     }
-    let needed = checklist::lines(page, cx, theme, width, 0).len() + advice.len();
-    let teaching = teaching::paragraphs(page, cx, theme, width, height.saturating_sub(needed));
+    let needed = checklist::lines(page, cx, lab, theme, width, 0).len() + advice.len();
+    let teaching = teaching::paragraphs(page, cx, lab, theme, width, height.saturating_sub(needed));
 
     let mut paragraphs: Vec<_> = std::iter::once(advice).chain(teaching).collect();
     paragraphs.retain(|paragraph| !paragraph.is_empty());
@@ -188,7 +198,8 @@ fn step_lines(
     let is_brief =
         !areas.is_side_by_side() && (page.has_menu() || page.shell.terminal.is_scrolled());
     let footer = if is_brief { Vec::new() } else { footer };
-    let mut lines = checklist::lines(page, cx, theme, width, height.saturating_sub(footer.len()));
+    let mut lines =
+        checklist::lines(page, cx, lab, theme, width, height.saturating_sub(footer.len()));
     lines.extend(footer);
     lines
 }
@@ -197,20 +208,21 @@ fn step_lines(
 pub(super) fn next_task(
     page: &ByHand,
     cx: &Context,
+    lab: &LabState,
     theme: &Theme,
     width: usize,
 ) -> Vec<Line<'static>> {
-    match repair_shell::tutorial(cx) {
+    match repair_shell::tutorial(lab) {
         Some(exercise) if exercise.is_exam() => {
             vec![theme.muted("F2, then w, shows the task.").into()]
         }
-        Some(exercise) => tutorial::advice(exercise, cx, theme, width),
-        None if page.step.is_none() => repair::next_task(page, cx, theme, width),
+        Some(exercise) => tutorial::advice(exercise, cx, lab, theme, width),
+        None if page.step.is_none() => repair::next_task(page, cx, lab, theme, width),
         None => {
             let is_editing = page.shell.terminal.is_full_screen();
-            let mut lines = checklist::next_task(page, cx, theme, width);
+            let mut lines = checklist::next_task(page, cx, lab, theme, width);
             if lines.is_empty() || (page.shell.mistake.is_some() && !is_editing) {
-                lines.extend(advice::lines(page, cx, theme, &[], width));
+                lines.extend(advice::lines(page, cx, lab, theme, &[], width));
             }
             if lines.is_empty() { advice::on_start(page, cx, theme, width, false) } else { lines }
         }
@@ -232,8 +244,14 @@ fn step_note(cx: &Context, step: Step) -> Vec<Block<'static>> {
 }
 
 /// The sidebar: the problems in full, and how to get help.
-pub(super) fn draw_sidebar(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    draw_sidebar_problems(page, cx, theme, writer);
+pub(super) fn draw_sidebar(
+    page: &ByHand,
+    cx: &Context,
+    lab: &LabState,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
+    draw_sidebar_problems(page, cx, lab, theme, writer);
 
     let plain = Style::new();
     if let Some(step) = page.step {
@@ -255,7 +273,13 @@ pub(super) fn draw_sidebar(page: &ByHand, cx: &Context, theme: &Theme, writer: &
     write_wrapped(writer, " ", plain);
 }
 
-fn draw_sidebar_problems(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_sidebar_problems(
+    page: &ByHand,
+    cx: &Context,
+    lab: &LabState,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
     // A repair's checklist has no room for the last command's mistake.
     let is_repair = page.step.is_none();
     let last = if is_repair { page.shell_diagnosis(cx).map(|found| found.finding()) } else { None };
@@ -263,7 +287,7 @@ fn draw_sidebar_problems(page: &ByHand, cx: &Context, theme: &Theme, writer: &mu
     let is_explained = checklist::first_mistake(page, cx).is_some();
     let problems = if is_explained { Vec::new() } else { page.problems(cx) };
 
-    let has_remedies = !page.hides_command(cx);
+    let has_remedies = !page.hides_command(cx, lab);
     for finding in last.iter().chain(problems) {
         let remedy = if has_remedies { finding.remedy.as_str() } else { "" };
         write_wrapped(writer, &finding.says, theme.strong);

@@ -17,10 +17,7 @@ use crate::{
     },
     logic::run_view::cluster::{Member, MemberState, Role},
     ui::screen::{
-        cluster::{
-            live::{self, leader},
-            widgets::journal,
-        },
+        cluster::{Live, live::journal, widgets},
         frame::{Context, names},
         kit::{
             layout::{split_right, split_top},
@@ -29,8 +26,11 @@ use crate::{
             text::{self, cells},
             theme::Theme,
         },
-        lab::predictions,
-        run::widgets::{cluster_panel, history, progress},
+        lab::{LabState, predictions},
+        run::{
+            polls::leader,
+            widgets::{cluster_panel, history, progress},
+        },
     },
 };
 
@@ -50,38 +50,69 @@ const MIN_ROOMY_HEIGHT: u16 = 20;
 /// The height of the smallest useful journal, in rows.
 const MIN_BACKGROUND_ROWS: u16 = 5;
 
-pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let member_rows = cells(cx.run.nodes.len()) + FRAME_ROWS;
-    let side_width = if area.width < 80 { 0 } else { progress::side_width(area.width) };
-    let is_roomy = area.height >= MIN_ROOMY_HEIGHT;
-
-    // Before the drill begins, its graphs would be empty.
-    let client_rows = if cx.run.drill.is_some() { CLIENT_ROWS } else { 0 };
-    let full_rows = (member_rows + history::lane_rows(cx)).max(cluster_panel::rows(side_width));
-    let top_rows = if !is_roomy {
-        member_rows.max(MIN_PICTURE_ROWS).min(area.height.saturating_sub(MIN_CLIENT_ROWS))
-    } else if area.height >= full_rows + client_rows + MIN_BACKGROUND_ROWS {
-        full_rows
-    } else {
-        area.height - client_rows
-    };
-
-    let (top, rest) = split_top(area, top_rows);
-    let (members, picture) = split_right(top, side_width);
-    let has_lanes = is_roomy && members.height >= 2 * member_rows;
-    let (members, lanes) = split_top(members, if has_lanes { member_rows } else { members.height });
-    let (clients, background) = split_top(rest, client_rows);
-
-    draw_members(cx, theme, members, buf);
+pub(crate) fn draw(cx: &Context, lab: &LabState, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let Areas { members, picture, lanes, clients, .. } = Areas::new(cx, area);
+    draw_members(cx, lab, theme, members, buf);
     cluster_panel::draw(cx, theme, picture, buf);
     if let Some(drill) = &cx.run.drill {
         history::draw_lanes(cx, theme, cx.run.drill_began_ms.unwrap_or(cx.run.ms), lanes, buf);
         draw_clients(cx, drill, theme, clients, buf);
-    } else if has_lanes {
+    } else if !lanes.is_empty() {
         draw_outline(theme, lanes, buf);
     }
-    if is_roomy && !background.is_empty() {
-        draw_background(cx, theme, background, buf);
+}
+
+/// Draws etcd's journal, or else the history, in the rows of `area` that [`draw`] leaves free.
+pub(crate) fn draw_background(
+    cx: &Context,
+    live: &Live,
+    theme: &Theme,
+    area: Rect,
+    buf: &mut Buffer,
+) {
+    let free = Areas::new(cx, area).background;
+    if area.height < MIN_ROOMY_HEIGHT || free.is_empty() {
+        return;
+    }
+    if journal::has_panel(cx, live) {
+        widgets::journal::draw(cx, live, theme, RowWriter::new(free, buf));
+    } else {
+        history::draw(cx, theme, journal::hint(cx, live), free, buf);
+    }
+}
+
+struct Areas {
+    members: Rect,
+    picture: Rect,
+    lanes: Rect,
+    clients: Rect,
+    background: Rect,
+}
+
+impl Areas {
+    fn new(cx: &Context, area: Rect) -> Self {
+        let member_rows = cells(cx.run.nodes.len()) + FRAME_ROWS;
+        let side_width = if area.width < 80 { 0 } else { progress::side_width(area.width) };
+        let is_roomy = area.height >= MIN_ROOMY_HEIGHT;
+
+        // Before the drill begins, its graphs would be empty.
+        let client_rows = if cx.run.drill.is_some() { CLIENT_ROWS } else { 0 };
+        let full_rows = (member_rows + history::lane_rows(cx)).max(cluster_panel::rows(side_width));
+        let top_rows = if !is_roomy {
+            member_rows.max(MIN_PICTURE_ROWS).min(area.height.saturating_sub(MIN_CLIENT_ROWS))
+        } else if area.height >= full_rows + client_rows + MIN_BACKGROUND_ROWS {
+            full_rows
+        } else {
+            area.height - client_rows
+        };
+
+        let (top, rest) = split_top(area, top_rows);
+        let (members, picture) = split_right(top, side_width);
+        let has_lanes = is_roomy && members.height >= 2 * member_rows;
+        let (members, lanes) =
+            split_top(members, if has_lanes { member_rows } else { members.height });
+        let (clients, background) = split_top(rest, client_rows);
+        Self { members, picture, lanes, clients, background }
     }
 }
 
@@ -91,14 +122,6 @@ fn draw_outline(theme: &Theme, area: Rect, buf: &mut Buffer) {
     writer.paragraph("1. Two clients start, and the leader's etcd is stopped.");
     writer.paragraph("2. You see each member's role, and each answer to the clients.");
     writer.paragraph("3. You restart the member, and every write is checked.");
-}
-
-/// etcd's journal, or else the history.
-fn draw_background(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    if !live::journal::has_panel(cx) {
-        return history::draw(cx, theme, area, buf);
-    }
-    journal::draw(cx, theme, RowWriter::new(area, buf));
 }
 
 /// The result, or else what is happening, or else the task.
@@ -123,7 +146,7 @@ pub(super) fn headline(
 }
 
 /// What the first stop will mean for the quorum, or what the stops so far mean.
-fn describe_risk(cx: &Context) -> Option<String> {
+fn describe_risk(cx: &Context, lab: &LabState) -> Option<String> {
     let drill = cx.run.drill.as_ref().filter(|drill| drill.stop_ms.is_some() || drill.ended);
     let (verb, stopped) = drill.map_or(("stop", 1), |drill| ("stopped", drill.stopped().count()));
     let tolerance = cx.run.nodes.len().saturating_sub(cx.run.quorum());
@@ -132,7 +155,7 @@ fn describe_risk(cx: &Context) -> Option<String> {
     }
     let risk = if stopped <= tolerance { "safe" } else { "no quorum" };
     let tolerance = capitalize(&number(tolerance));
-    (stopped > 0 && !predictions::awaits_answer(cx, Step::Drill))
+    (stopped > 0 && !predictions::awaits_answer(cx, lab, Step::Drill))
         .then(|| format!("{tolerance} can fail and you {verb} {}: {risk}", number(stopped)))
 }
 
@@ -146,9 +169,10 @@ fn count_others_out(cx: &Context) -> usize {
     cx.cluster().voters().filter(is_out).count()
 }
 
-fn draw_members(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let mut writer =
-        Panel::new("Members").summary(describe_risk(cx).unwrap_or_default()).draw(theme, area, buf);
+fn draw_members(cx: &Context, lab: &LabState, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let mut writer = Panel::new("Members")
+        .summary(describe_risk(cx, lab).unwrap_or_default())
+        .draw(theme, area, buf);
     let longest = cx.run.nodes.iter().map(|node| text::width(node.plan.name.as_str())).max();
     let name_width = longest.unwrap_or_default().min(writer.width().saturating_sub(37).max(10));
 

@@ -6,7 +6,13 @@ use crate::{
     event::Step,
     logic::training::{course::Course, exercise::Exercise},
     runtime::history::exercises::ExerciseRecord,
-    ui::screen::{cluster::live::Attempt, frame::Context, lab::exercise},
+    ui::screen::{
+        frame::Context,
+        lab::{
+            LabState,
+            exercise::{self, Attempt},
+        },
+    },
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,7 +34,7 @@ pub(super) enum Section {
     Finish,
 }
 
-pub(super) fn entries(cx: &Context) -> Vec<Entry> {
+pub(super) fn entries(cx: &Context, lab: &LabState) -> Vec<Entry> {
     let steps = Step::BOOTSTRAP.into_iter().filter(|step| *step != Step::Preflight);
     let mut entries: Vec<_> = steps.map(Entry::Setup).collect();
     if Entry::Predictions.is_required(cx) {
@@ -37,14 +43,14 @@ pub(super) fn entries(cx: &Context) -> Vec<Entry> {
     if cx.capabilities.drill && cx.run.nodes.len() > 2 {
         entries.push(Entry::Drill);
     }
-    entries.extend(exercise::offered(cx).map(Entry::Exercise));
-    if cx.machines().may_break() && exercise::offered(cx).any(Exercise::is_fault) {
+    entries.extend(exercise::offered(cx, lab).map(Entry::Exercise));
+    if cx.machines().may_break() && exercise::offered(cx, lab).any(Exercise::is_fault) {
         entries.push(Entry::Surprise);
     }
     entries.push(Entry::Report);
 
     // Without a course, nobody has asked for the locked exercises.
-    if cx.course.syllabus.digest == Course::handout().syllabus.digest {
+    if cx.inputs.course.syllabus.digest == Course::handout().syllabus.digest {
         entries.retain(|entry| !entry.needs_disposable(cx));
     }
     entries.sort_by_key(|entry| entry.section());
@@ -53,22 +59,22 @@ pub(super) fn entries(cx: &Context) -> Vec<Entry> {
 
 /// The exercise in progress, or else the first open entry that can be done from here. What the
 /// course requires comes first.
-pub(super) fn next(cx: &Context) -> Entry {
-    if let Some(attempt) = &cx.live.exercise {
+pub(super) fn next(cx: &Context, lab: &LabState) -> Entry {
+    if let Some(attempt) = &lab.exercise {
         return Entry::of(attempt);
     }
-    if cx.live.awaits_check {
+    if lab.awaits_check {
         return Entry::Report;
     }
 
     let is_open = |entry: &Entry| {
         matches!(entry, Entry::Predictions | Entry::Drill | Entry::Exercise(_))
-            && !entry.is_done(cx)
+            && !entry.is_done(cx, lab)
             && !entry.needs_disposable(cx)
     };
     let rank = |entry: &Entry| (!entry.is_required(cx), *entry == Entry::Predictions);
     // Sorting first saves calls of `is_done`, which may add up the whole lab.
-    entries(cx).into_iter().sorted_by_key(rank).find(is_open).unwrap_or(Entry::Report)
+    entries(cx, lab).into_iter().sorted_by_key(rank).find(is_open).unwrap_or(Entry::Report)
 }
 
 impl Entry {
@@ -100,19 +106,19 @@ impl Entry {
         }
     }
 
-    pub(super) fn attempt(self, cx: &Context) -> Option<&Attempt> {
-        cx.live.exercise.as_ref().filter(|attempt| Self::of(attempt) == self)
+    pub(super) fn attempt(self, lab: &LabState) -> Option<&Attempt> {
+        lab.exercise.as_ref().filter(|attempt| Self::of(attempt) == self)
     }
 
     /// The latest attempt that succeeded.
-    pub(super) fn result(self, cx: &Context) -> Option<&ExerciseRecord> {
+    pub(super) fn result(self, lab: &LabState) -> Option<&ExerciseRecord> {
         let name = self.exercise()?.name;
-        cx.live.history.iter().rfind(|record| record.id.name == name && record.is_done())
+        lab.history.iter().rfind(|record| record.id.name == name && record.is_done())
     }
 
     /// Whether the course requires this entry. For a setup step, that means doing it by hand.
     pub(super) fn is_required(self, cx: &Context) -> bool {
-        let required = &cx.course.syllabus.required;
+        let required = &cx.inputs.course.syllabus.required;
         match self {
             Self::Setup(step) => required.by_hand.contains(&step),
             Self::Predictions => required.predictions > 0,
@@ -126,14 +132,14 @@ impl Entry {
     }
 
     /// A report is never done: quorate does not see the answers in its file.
-    pub(super) fn is_done(self, cx: &Context) -> bool {
+    pub(super) fn is_done(self, cx: &Context, lab: &LabState) -> bool {
         match self {
             Self::Setup(step) => !self.is_required(cx) || cx.lab_work().has_step(step),
             Self::Predictions => {
-                cx.lab_work().predictions.len() >= cx.course.syllabus.required.predictions
+                cx.lab_work().predictions.len() >= cx.inputs.course.syllabus.required.predictions
             }
             Self::Drill => cx.lab_work().has_drilled,
-            Self::Exercise(_) => self.result(cx).is_some(),
+            Self::Exercise(_) => self.result(lab).is_some(),
             Self::Surprise | Self::Report => false,
         }
     }

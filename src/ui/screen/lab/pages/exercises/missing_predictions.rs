@@ -19,7 +19,7 @@ use crate::{
 fn list(cx: &Context) -> Vec<AskedQuestion> {
     let members = cx.run.nodes.len();
     let mut asked = cx.lab_work().predictions;
-    let missing = cx.course.syllabus.required.predictions.saturating_sub(asked.len());
+    let missing = cx.inputs.course.syllabus.required.predictions.saturating_sub(asked.len());
 
     // A step has one question, which may have been reworded since its answer.
     let answered: Vec<_> = asked.iter().map(|(step, _)| *step).collect();
@@ -28,7 +28,9 @@ fn list(cx: &Context) -> Vec<AskedQuestion> {
     let drills = (1..=members).map(|down| (Step::Drill, down));
     let mut open: Vec<_> = steps
         .chain(drills)
-        .filter_map(|(step, down)| Some(cx.course.prediction(step, down)?.ask(down, members)))
+        .filter_map(|(step, down)| {
+            Some(cx.inputs.course.prediction(step, down)?.ask(down, members))
+        })
         .filter(|question| asked.insert((question.step, question.text.clone())))
         .collect();
 

@@ -20,7 +20,7 @@ use crate::{
             text,
             theme::Theme,
         },
-        lab::exercise::exam,
+        lab::{LabState, exercise::exam},
         run::widgets::{member_table, picture},
     },
 };
@@ -32,32 +32,38 @@ const MIN_LIST_ROWS: usize = 5;
 /// How many rows of the list stay in view below the pointer.
 const ROWS_AHEAD: usize = 4;
 
-pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let selected = page.selected(cx);
+pub(super) fn draw(
+    page: &Exercises,
+    cx: &Context,
+    lab: &LabState,
+    theme: &Theme,
+    mut writer: RowWriter<'_>,
+) {
+    let selected = page.selected(cx, lab);
     let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
-    let description = describe(page, cx, theme, width);
+    let description = describe(page, cx, lab, theme, width);
     let steps = if selected == Entry::Report {
         questions(cx, theme, width)
     } else {
-        steps(selected, cx, theme)
+        steps(selected, lab, theme)
     };
 
     // After an exam is handed in, the results of its checks matter more than the list.
-    let grade = selected.attempt(cx).and_then(|attempt| attempt.grade.as_ref());
+    let grade = selected.attempt(lab).and_then(|attempt| attempt.grade.as_ref());
     let text_rows = if grade.is_some() {
         (description.len() + 1 + steps.len()).min(writer.rows_left().saturating_sub(MIN_LIST_ROWS))
     } else {
         description.len().max(TEXT_ROWS).min(writer.rows_left() / 2)
     };
     let room = writer.rows_left().saturating_sub(usize::from(FRAME_ROWS) + text_rows + 1);
-    draw_list(selected, cx, theme, room, &mut writer);
+    draw_list(selected, cx, lab, theme, room, &mut writer);
 
-    let table_rows = usize::from(member_table::live::height(cx));
-    let has_cluster = !cx.live.is_set_aside_for_exam();
+    let table_rows = usize::from(member_table::height(cx));
+    let has_cluster = !lab.is_set_aside_for_exam();
     let has_table = has_cluster && writer.rows_left() > table_rows + text_rows + 1;
     let below = if has_table { table_rows } else { 0 };
 
-    let summary = details_summary(cx, theme, has_cluster && !has_table);
+    let summary = details_summary(cx, lab, theme, has_cluster && !has_table);
     let panel = Panel::new(title(selected)).summary(summary).joined(true).active(true);
     let mut details = panel.fill(theme, &mut writer, below);
     details.lines(description);
@@ -72,18 +78,19 @@ pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: Ro
     }
 
     let (area, buf) = writer.take(below);
-    member_table::live::draw(cx, theme, None, area, buf);
+    member_table::draw(cx, None, theme, None, area, buf);
 }
 
 /// Draws the list in at most `max_rows`, scrolled to the selected entry.
 fn draw_list(
     selected: Entry,
     cx: &Context,
+    lab: &LabState,
     theme: &Theme,
     max_rows: usize,
     writer: &mut RowWriter<'_>,
 ) {
-    let (mut rows, pointer) = rows(selected, cx, theme);
+    let (mut rows, pointer) = rows(selected, cx, lab, theme);
     let height = rows.len().min(max_rows);
     let end = (pointer + ROWS_AHEAD.min(max_rows / 2) + 1).clamp(height, rows.len());
 
@@ -95,7 +102,7 @@ fn draw_list(
         *row = (None, theme.muted(format!("  ↓ {hidden} more")).into());
     }
 
-    let panel = Panel::new("Exercises").subtitle(&cx.course.syllabus.title).active(true);
+    let panel = Panel::new("Exercises").subtitle(&cx.inputs.course.syllabus.title).active(true);
     let mut list = panel.around(theme, writer, height);
     for (entry, line) in rows.into_iter().take(end).skip(end - height) {
         if let Some(index) = entry {
@@ -106,13 +113,13 @@ fn draw_list(
 }
 
 /// The text on the frame of the details: the progress, after a dot for each member if `has_dots`.
-fn details_summary(cx: &Context, theme: &Theme, has_dots: bool) -> Line<'static> {
+fn details_summary(cx: &Context, lab: &LabState, theme: &Theme, has_dots: bool) -> Line<'static> {
     let mut summary = Line::default();
     if has_dots {
         summary.extend(picture::dots(&cx.cluster(), theme));
         summary.push_span("· ");
     }
-    summary.push_span(progress(cx, theme));
+    summary.push_span(progress(cx, lab, theme));
     summary
 }
 
@@ -131,9 +138,9 @@ fn title(entry: Entry) -> &'static str {
 type Row = (Option<usize>, Line<'static>);
 
 /// The rows with their headings, and the index of the selected one.
-fn rows(selected: Entry, cx: &Context, theme: &Theme) -> (Vec<Row>, usize) {
-    let entries = entries(cx);
-    let next = next(cx);
+fn rows(selected: Entry, cx: &Context, lab: &LabState, theme: &Theme) -> (Vec<Row>, usize) {
+    let entries = entries(cx, lab);
+    let next = next(cx, lab);
     let column = entries.iter().map(|entry| text::width(title(*entry))).max().unwrap_or_default();
 
     let mut rows = Vec::new();
@@ -148,7 +155,7 @@ fn rows(selected: Entry, cx: &Context, theme: &Theme) -> (Vec<Row>, usize) {
         }
 
         let (arrow, style) = theme.pointer(entry == selected);
-        let (symbol, note) = state(entry, entry == next, cx, theme);
+        let (symbol, note) = state(entry, entry == next, cx, lab, theme);
         let title = format!(" {}  ", text::pad_to_width(title(entry), column));
         rows.push((Some(index), Line::from(vec![arrow, symbol, Span::styled(title, style), note])));
     }
@@ -169,9 +176,10 @@ fn state(
     entry: Entry,
     is_next: bool,
     cx: &Context,
+    lab: &LabState,
     theme: &Theme,
 ) -> (Span<'static>, Span<'static>) {
-    if let Some(attempt) = entry.attempt(cx) {
+    if let Some(attempt) = entry.attempt(lab) {
         let passed = attempt.record.steps_passed;
         let total = attempt.exercise.steps.len();
         let note = match entry.section() {
@@ -182,8 +190,8 @@ fn state(
         return (theme.running(), Span::styled(note, theme.busy));
     }
 
-    let result = result_note(entry, cx);
-    if entry.is_done(cx) {
+    let result = result_note(entry, cx, lab);
+    if entry.is_done(cx, lab) {
         return (theme.ok(), theme.muted(result.unwrap_or_default()));
     }
 
@@ -207,12 +215,12 @@ fn state(
 }
 
 /// What the student has done for an entry so far.
-fn result_note(entry: Entry, cx: &Context) -> Option<String> {
+fn result_note(entry: Entry, cx: &Context, lab: &LabState) -> Option<String> {
     match entry {
         Entry::Setup(step) => step_credit(step, cx).map(|credit| credit.label().to_owned()),
         Entry::Predictions => Some(format!("{} answered", cx.lab_work().predictions.len())),
-        Entry::Report => cx.live.report.as_ref().map(|_| "saved".to_owned()),
-        _ => entry.result(cx).map(|record| describe_result(record, entry, cx)),
+        Entry::Report => lab.report.as_ref().map(|_| "saved".to_owned()),
+        _ => entry.result(lab).map(|record| describe_result(record, entry, cx)),
     }
 }
 
@@ -229,7 +237,9 @@ fn step_credit(step: Step, cx: &Context) -> Option<Credit> {
 fn requirement_note(entry: Entry, cx: &Context) -> String {
     match entry {
         Entry::Setup(_) => "required by hand".to_owned(),
-        Entry::Predictions => format!("{} required", cx.course.syllabus.required.predictions),
+        Entry::Predictions => {
+            format!("{} required", cx.inputs.course.syllabus.required.predictions)
+        }
         Entry::Report => "answers required".to_owned(),
         _ => "required".to_owned(),
     }
@@ -246,22 +256,28 @@ fn describe_result(record: &ExerciseRecord, entry: Entry, cx: &Context) -> Strin
     format!("{day}{by} · {}", record.help_summary().as_deref().unwrap_or("no help"))
 }
 
-fn progress(cx: &Context, theme: &Theme) -> Span<'static> {
-    let mut entries = entries(cx);
+fn progress(cx: &Context, lab: &LabState, theme: &Theme) -> Span<'static> {
+    let mut entries = entries(cx, lab);
     // These never get a tick.
     entries.retain(|entry| {
         !matches!(entry, Entry::Surprise | Entry::Report) && !entry.needs_disposable(cx)
     });
-    let done = entries.iter().filter(|entry| entry.is_done(cx)).count();
+    let done = entries.iter().filter(|entry| entry.is_done(cx, lab)).count();
     Span::styled(format!("{done} of {} done", entries.len()), theme.plain)
 }
 
 /// The text about the selected entry: its summary, or its conclusion once it is done. For an exam that has
 /// not passed, the reason.
-fn describe(page: &Exercises, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    let entry = page.selected(cx);
-    if entry.attempt(cx).is_some()
-        && let Some(rejection_reason) = exam::rejection_reason(cx)
+fn describe(
+    page: &Exercises,
+    cx: &Context,
+    lab: &LabState,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let entry = page.selected(cx, lab);
+    if entry.attempt(lab).is_some()
+        && let Some(rejection_reason) = exam::rejection_reason(lab)
     {
         let rows = text::wrap(&rejection_reason, width, "", "").into_iter();
         return rows.map(|row| Line::styled(row, theme.warn)).collect();
@@ -272,7 +288,7 @@ fn describe(page: &Exercises, cx: &Context, theme: &Theme, width: usize) -> Vec<
             "One step of the setup. It counts once you have done it by hand on one node. The report \
              shows who did it on each node."
         }
-        Entry::Predictions if page.reason.is_some() || !entry.is_done(cx) => {
+        Entry::Predictions if page.reason.is_some() || !entry.is_done(cx, lab) => {
             let open = missing_predictions::describe(cx);
             let paragraphs = page.reason.into_iter().chain(open.iter().map(String::as_str));
             return paragraphs
@@ -287,7 +303,7 @@ fn describe(page: &Exercises, cx: &Context, theme: &Theme, width: usize) -> Vec<
             "The leader is the member that puts all writes in order. Stop it while a client \
              writes, and watch the others elect a new one."
         }
-        Entry::Exercise(exercise) if entry.is_done(cx) && cx.live.exercise.is_none() => {
+        Entry::Exercise(exercise) if entry.is_done(cx, lab) && lab.exercise.is_none() => {
             &exercise.conclusion
         }
         Entry::Exercise(_) if entry.needs_disposable(cx) => {
@@ -297,17 +313,17 @@ fn describe(page: &Exercises, cx: &Context, theme: &Theme, width: usize) -> Vec<
         }
         Entry::Exercise(exercise) => &exercise.summary,
         Entry::Surprise => "One of these faults, on any member. You are not told which.",
-        Entry::Report => return describe_report(cx, width),
+        Entry::Report => return describe_report(cx, lab, width),
     };
     prose::lines(&Block::Text(text), theme, width)
 }
 
-fn describe_report(cx: &Context, width: usize) -> Vec<Line<'static>> {
-    let saved = cx.live.report.as_ref().map(|path| format!("Saved: {}", cx.path(path)));
+fn describe_report(cx: &Context, lab: &LabState, width: usize) -> Vec<Line<'static>> {
+    let saved = lab.report.as_ref().map(|path| format!("Saved: {}", cx.path(path)));
     let intro = saved.as_deref().unwrap_or("Save a record of your work, as a Markdown file.");
     let mut rows = text::wrap_code(intro, width);
-    if !cx.course.syllabus.questions.is_empty() {
-        let questions = if cx.course.syllabus.required.questions {
+    if !cx.inputs.course.syllabus.questions.is_empty() {
+        let questions = if cx.inputs.course.syllabus.required.questions {
             "The file has questions for you. Answer them in an editor, and then hand it in. Press w to read them now."
         } else {
             "The file ends with optional questions. Press w to read them now."
@@ -320,7 +336,7 @@ fn describe_report(cx: &Context, width: usize) -> Vec<Line<'static>> {
 /// The questions that the report of a setup has.
 pub(super) fn questions(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let questions =
-        cx.course.syllabus.questions.iter().filter(|question| question.step != Step::Reset);
+        cx.inputs.course.syllabus.questions.iter().filter(|question| question.step != Step::Reset);
     let numbered =
         (1..).zip(questions).map(|(number, question)| format!("{number}. {}", question.text));
     numbered.flat_map(|text| prose::lines(&Block::Text(&text), theme, width)).collect()
@@ -328,15 +344,15 @@ pub(super) fn questions(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'
 
 /// The steps of a tutorial, or the checks of an exam. A fault lists none, because they would reveal
 /// its cause.
-fn steps(entry: Entry, cx: &Context, theme: &Theme) -> Vec<Line<'static>> {
+fn steps(entry: Entry, lab: &LabState, theme: &Theme) -> Vec<Line<'static>> {
     let Some(exercise) = entry.exercise().filter(|exercise| !exercise.is_fault()) else {
         return Vec::new();
     };
-    let is_in_progress = entry.attempt(cx).is_some();
+    let is_in_progress = entry.attempt(lab).is_some();
 
     let mut lines = Vec::new();
     for (index, step) in exercise.steps.iter().enumerate() {
-        let lead = match exam::has_met(cx, index) {
+        let lead = match exam::has_met(lab, index) {
             Some(true) if is_in_progress => Span::styled(" ✓  ", theme.good),
             Some(false) if is_in_progress => Span::styled(" ✗  ", theme.bad),
             _ => theme.muted(format!("{:>2}  ", index + 1)),

@@ -160,11 +160,11 @@ fn draw_compact(cx: &Context, theme: &Theme, side_width: u16, area: Rect, buf: &
 /// Draws the plan and the explanation on the left, the picture and the node's activity on the
 /// right, and the member table at the bottom.
 fn draw_tall(cx: &Context, theme: &Theme, side_width: u16, area: Rect, buf: &mut Buffer) {
-    let table_rows = member_table::live::height(cx);
+    let table_rows = member_table::height(cx);
     let has_table = area.height >= table_rows + MIN_ROWS_ABOVE_TABLE;
     let (body, table) = split_bottom(area, if has_table { table_rows } else { 0 });
     if has_table {
-        member_table::live::draw(cx, theme, None, table, buf);
+        member_table::draw(cx, None, theme, None, table, buf);
     }
 
     let (main, side) = split_right(body, side_width);

@@ -16,11 +16,7 @@ use crate::{
             row_writer::RowWriter,
             theme::Theme,
         },
-        lab::predictions,
-        run::{
-            hand_over::{HandOver, is_still_required},
-            widgets::{cluster_panel, lesson, progress, step_panels},
-        },
+        run::widgets::{cluster_panel, lesson, progress, step_panels},
     },
 };
 
@@ -55,10 +51,8 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
 
 fn draw_lesson(cx: &Context, step: Step, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let mut writer = RowWriter::new(area.inner(Margin::new(2, 0)), buf);
-    if predictions::awaits_answer(cx, step) {
-        let text =
-            "Predict first: press the number of your answer. The step is explained after that.";
-        return writer.paragraph(text);
+    if let Some(cover) = cx.additions.lesson_cover {
+        return writer.paragraph(cover);
     }
     lesson::summary(&lesson::of(cx, step), theme, &mut writer);
 }
@@ -80,21 +74,13 @@ pub(super) fn label(cx: &Context, choice: &GuidedChoice) -> String {
 
 /// The sentence about the selected choice.
 pub(super) fn hint(cx: &Context, step: Step, choice: &GuidedChoice) -> String {
-    let is_required = is_still_required(cx, step);
-    let skips = |work: HandOver| !work.skipped_steps(cx).is_empty();
+    if let Some(hint) = cx.additions.hint {
+        return hint.to_owned();
+    }
 
     match (choice, first_node_done(cx, step)) {
-        (GuidedChoice::ByHand(_), _) if is_required => {
-            "The lab requires this step by hand. ↑↓ choose the machine to begin on.".to_owned()
-        }
         (GuidedChoice::TryOn(node), _) => format!("Runs this step on {node} only, and waits."),
         (GuidedChoice::ByHand(node), _) => format!("Opens a shell on {node}, with a checklist."),
-        (GuidedChoice::RunRemaining, _) if skips(HandOver::Rest) => {
-            "This skips steps that the lab requires by hand.".to_owned()
-        }
-        (GuidedChoice::Run(nodes), _) if skips(HandOver::Until { nodes: nodes.clone(), step }) => {
-            "The lab requires this step by hand. This skips it.".to_owned()
-        }
         (GuidedChoice::Run(_), Some((node, true))) => {
             format!("quorate does the others as you did on {node}.")
         }

@@ -3,15 +3,15 @@
 use super::{Review, ReviewAction, setup};
 use crate::ui::screen::{
     frame::{Context, Overlay, warnings},
-    run::{kubernetes, problems::unchecked_nodes},
+    run::{Pacing, kubernetes, problems::unchecked_nodes},
 };
 
 const ID_LESSON: &str = "quorate calculates the IDs from the addresses and the token, a word that keeps clusters apart.";
 
 /// What saving the plan is for, and how to start over.
-pub(super) fn paragraphs(page: &Review, cx: &Context) -> Vec<String> {
+pub(super) fn paragraphs(page: &Review, cx: &Context, pacing: &Pacing) -> Vec<String> {
     if setup::is_first(cx) && cx.overlay != Some(Overlay::Why) {
-        return about_action(page.selected(cx), cx);
+        return about_action(page.selected(cx, pacing), cx);
     }
     if page.is_short(cx) {
         return vec![

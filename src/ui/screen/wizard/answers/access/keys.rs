@@ -8,7 +8,10 @@ use super::{
 };
 use crate::{
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Reply},
-    ui::screen::frame::{Context, Effect},
+    ui::screen::{
+        frame::{Context, Effect},
+        wizard::Answers,
+    },
 };
 
 /// A host key, and what the user has decided about it.
@@ -54,29 +57,33 @@ impl HostKeyState {
 }
 
 /// The keys that are unconfirmed, changed or revoked, in the order of their rows.
-pub(crate) fn untrusted(cx: &Context) -> Vec<&HostKeyState> {
-    rows(cx).into_iter().filter_map(|row| row.key).filter(|key| !key.is_trusted()).collect()
+pub(crate) fn untrusted(answers: &Answers) -> Vec<&HostKeyState> {
+    rows(answers).into_iter().filter_map(|row| row.key).filter(|key| !key.is_trusted()).collect()
 }
 
 /// Accepts a new key, unless its host has shown another one since.
-pub(crate) fn accept(cx: &mut Context, shown: &PresentedHostKey) -> Vec<Effect> {
-    match cx.answers.access.keys.get_mut(&shown.host) {
+pub(crate) fn accept(
+    cx: &mut Context,
+    answers: &mut Answers,
+    shown: &PresentedHostKey,
+) -> Vec<Effect> {
+    match answers.access.keys.get_mut(&shown.host) {
         Some(key) if key.presented.fingerprint == shown.fingerprint => {
             key.accepted |= key.is_unconfirmed();
         }
         _ => cx.notice = Some("It shows a different key now. Compare again.".to_owned()),
     }
-    reply_to_accepted(cx)
+    reply_to_accepted(answers)
 }
 
 /// The key of a removed machine looks like that of a jump host, which shows its key at each login.
-pub(super) fn forget_removed_machines(cx: &mut Context) {
-    let rows = rows(cx);
+pub(super) fn forget_removed_machines(answers: &mut Answers) {
+    let rows = rows(answers);
     let has_jump_host = rows.iter().any(|row| row.is_behind_jump_host);
     let others = rows.iter().filter(|row| row.address.is_none()).filter_map(|row| row.key);
     let removed = others.filter(|key| !has_jump_host || !key.is_trusted());
     let hosts: Vec<_> = removed.map(|key| key.presented.host.clone()).collect();
-    cx.answers.access.keys.retain(|host, _| !hosts.contains(host));
+    answers.access.keys.retain(|host, _| !hosts.contains(host));
 }
 
 /// Two members with the same key: one is a clone of the other, or both are the same machine.
@@ -93,16 +100,16 @@ pub(crate) fn duplicate_keys(rows: &[Row<'_>]) -> Option<(String, String)> {
     Some((first.clone(), second.clone()))
 }
 
-pub(crate) fn unconfirmed_count(cx: &Context) -> usize {
-    cx.answers.access.keys.values().filter(|key| key.is_unconfirmed()).count()
+pub(crate) fn unconfirmed_count(answers: &Answers) -> usize {
+    answers.access.keys.values().filter(|key| key.is_unconfirmed()).count()
 }
 
 /// Compares the new host keys with the pasted ones, and accepts every match. Without a match, a
 /// host key counts as a mismatch if the paste has a key of the same type that either names this
 /// machine, or names no machine and was presented by none.
-pub(super) fn match_pasted_keys(cx: &mut Context) {
-    for (host, verdict) in compare_with_paste(cx) {
-        if let Some(key) = cx.answers.access.keys.get_mut(&host) {
+pub(super) fn match_pasted_keys(answers: &mut Answers) {
+    for (host, verdict) in compare_with_paste(answers) {
+        if let Some(key) = answers.access.keys.get_mut(&host) {
             key.matches_paste = verdict;
             key.accepted |= key.is_unconfirmed() && verdict == Some(true);
         }
@@ -110,8 +117,8 @@ pub(super) fn match_pasted_keys(cx: &mut Context) {
 }
 
 /// Each host that has presented a key, with its [`HostKeyState::matches_paste`].
-fn compare_with_paste(cx: &Context) -> Vec<(String, Option<bool>)> {
-    let presented_keys: Vec<_> = rows(cx)
+fn compare_with_paste(answers: &Answers) -> Vec<(String, Option<bool>)> {
+    let presented_keys: Vec<_> = rows(answers)
         .into_iter()
         .filter_map(|row| row.key.map(|key| (row.name.to_ascii_lowercase(), &key.presented)))
         .collect();
@@ -121,7 +128,7 @@ fn compare_with_paste(cx: &Context) -> Vec<(String, Option<bool>)> {
 
     // A line that names a machine counts only for that machine; other lines count for all.
     let (per_host, general): (Vec<_>, Vec<_>) =
-        cx.answers.access.pasted_keys.iter().partition(|pasted| {
+        answers.access.pasted_keys.iter().partition(|pasted| {
             presented_keys.iter().any(|(name, presented)| mentions(pasted, name, presented))
         });
 
@@ -155,8 +162,8 @@ fn has_same_type(pasted: &PastedKey, presented: &PresentedHostKey) -> bool {
 }
 
 /// Confirms the pending prompts of all accepted keys.
-pub(super) fn reply_to_accepted(cx: &mut Context) -> Vec<Effect> {
-    let accepted = cx.answers.access.keys.values_mut().filter(|key| key.accepted);
+pub(super) fn reply_to_accepted(answers: &mut Answers) -> Vec<Effect> {
+    let accepted = answers.access.keys.values_mut().filter(|key| key.accepted);
     let ids = accepted.flat_map(|key| std::mem::take(&mut key.prompt_ids));
     ids.map(|id| Effect::Reply { id, reply: Reply::Yes }).collect()
 }

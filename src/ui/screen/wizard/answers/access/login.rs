@@ -8,10 +8,7 @@ use super::{State, drop_prompts, retry_refused, rows};
 use crate::{
     cluster::Login,
     runtime::ssh::{prompt::Prompt, ssh_config::UserSource},
-    ui::screen::{
-        frame::{Context, Effect},
-        kit::field::Field,
-    },
+    ui::screen::{frame::Effect, kit::field::Field, wizard::Answers},
 };
 
 /// The fields, and the values that the logins use. Text counts once the user leaves its field.
@@ -74,22 +71,22 @@ impl State {
 }
 
 /// The user of the latest logins and its source, unless the machines differ.
-pub(crate) fn tried_user(cx: &Context) -> Option<&(String, UserSource)> {
-    let members = rows(cx).into_iter().filter(|row| row.address.is_some());
+pub(crate) fn tried_user(answers: &Answers) -> Option<&(String, UserSource)> {
+    let members = rows(answers).into_iter().filter(|row| row.address.is_some());
     members.filter_map(|row| row.key?.presented.user.as_ref()).all_equal_value().ok()
 }
 
 /// Proposes the user that ssh would choose.
-pub(crate) fn suggest_user(cx: &mut Context) {
-    if cx.answers.access.user().is_empty() {
-        let user = tried_user(cx).map(|(user, _)| user.clone()).unwrap_or_default();
-        cx.answers.access.account.user_field.suggest(&user);
+pub(crate) fn suggest_user(answers: &mut Answers) {
+    if answers.access.user().is_empty() {
+        let user = tried_user(answers).map(|(user, _)| user.clone()).unwrap_or_default();
+        answers.access.account.user_field.suggest(&user);
     }
 }
 
 /// Logs in to all machines as the typed user.
-pub(crate) fn commit_user(cx: &mut Context) -> Result<Vec<Effect>, String> {
-    let account = &mut cx.answers.access.account;
+pub(crate) fn commit_user(answers: &mut Answers) -> Result<Vec<Effect>, String> {
+    let account = &mut answers.access.account;
     if !account.has_new_user() {
         return Ok(Vec::new());
     }
@@ -97,37 +94,37 @@ pub(crate) fn commit_user(cx: &mut Context) -> Result<Vec<Effect>, String> {
     Login::of(user).map_err(|error| format!("The user {error}."))?;
 
     user.clone_into(&mut account.user);
-    cx.answers.nodes.clear_users();
-    Ok(restart(cx))
+    answers.nodes.clear_users();
+    Ok(restart(answers))
 }
 
 /// Logs in to all machines with the typed key file.
-pub(crate) fn commit_key_file(cx: &mut Context) -> Vec<Effect> {
-    let account = &mut cx.answers.access.account;
+pub(crate) fn commit_key_file(answers: &mut Answers) -> Vec<Effect> {
+    let account = &mut answers.access.account;
     let file = account.key_field.as_ref().map_or("", Field::text);
     if file == account.key_file {
         return Vec::new();
     }
 
     file.clone_into(&mut account.key_file);
-    restart(cx)
+    restart(answers)
 }
 
-fn restart(cx: &mut Context) -> Vec<Effect> {
+fn restart(answers: &mut Answers) -> Vec<Effect> {
     // The prompts are dropped, because a declined passphrase would rule out its key for good.
-    let dropped = drop_prompts(&mut cx.answers.access);
+    let dropped = drop_prompts(&mut answers.access);
     let mut effects = vec![Effect::CancelLogins, dropped, Effect::AcceptPrompts(true)];
-    cx.answers.nodes.forget_logins();
-    effects.extend(retry_refused(cx));
+    answers.nodes.forget_logins();
+    effects.extend(retry_refused(answers));
     effects
 }
 
 /// Whether the prompt is for an SSH user that has been changed since.
-pub(super) fn is_stale(cx: &Context, prompt: &Prompt) -> bool {
-    let expected = cx.answers.access.user();
+pub(super) fn is_stale(answers: &Answers, prompt: &Prompt) -> bool {
+    let expected = answers.access.user();
     match prompt {
         Prompt::Password { user, is_jump_host: false, .. } | Prompt::SudoPassword { user, .. } => {
-            !expected.is_empty() && user != expected && !cx.answers.nodes.users().contains(user)
+            !expected.is_empty() && user != expected && !answers.nodes.users().contains(user)
         }
         _ => false,
     }

@@ -6,7 +6,10 @@ use ssh_key::PublicKey;
 use super::keys::{self, unconfirmed_count};
 use crate::{
     runtime::ssh::host_keys,
-    ui::screen::frame::{Context, Effect},
+    ui::screen::{
+        frame::{Context, Effect},
+        wizard::Answers,
+    },
 };
 
 /// The length of a SHA-256 hash in base64 without padding.
@@ -80,7 +83,7 @@ fn parse_fingerprint(word: &str) -> Option<String> {
 }
 
 /// Compares the host keys with those in `text`, and accepts every match.
-pub(crate) fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
+pub(crate) fn paste(cx: &mut Context, answers: &mut Answers, text: &str) -> Vec<Effect> {
     let pasted = parse_keys(text);
     if pasted.is_empty() {
         let message = "No fingerprint found. `ssh-keygen -lf` prints one, starting with SHA256:";
@@ -88,19 +91,19 @@ pub(crate) fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
         return Vec::new();
     }
 
-    cx.answers.access.pasted_keys.extend(pasted);
-    let before = unconfirmed_count(cx);
-    keys::match_pasted_keys(cx);
-    let effects = keys::reply_to_accepted(cx);
+    answers.access.pasted_keys.extend(pasted);
+    let before = unconfirmed_count(answers);
+    keys::match_pasted_keys(answers);
+    let effects = keys::reply_to_accepted(answers);
 
-    let newly_accepted = before.saturating_sub(unconfirmed_count(cx));
-    let mismatches = cx.answers.access.keys.values().filter(|key| key.differs()).count();
+    let newly_accepted = before.saturating_sub(unconfirmed_count(answers));
+    let mismatches = answers.access.keys.values().filter(|key| key.differs()).count();
     cx.notice = Some(describe_result(newly_accepted, mismatches));
 
     // Close comparison dialogs for keys that are now accepted.
     cx.dialogs.retain(|dialog| match dialog.presented_key() {
         Some(presented) => {
-            cx.answers.access.keys.get(&presented.host).is_some_and(|key| !key.accepted)
+            answers.access.keys.get(&presented.host).is_some_and(|key| !key.accepted)
         }
         None => true,
     });

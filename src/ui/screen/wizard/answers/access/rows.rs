@@ -8,9 +8,9 @@ use super::keys::HostKeyState;
 use crate::{
     cluster::Address,
     runtime::ssh::prompt::PresentedHostKey,
-    ui::screen::{
-        frame::Context,
-        wizard::answers::nodes::{LoginResult, LoginStage},
+    ui::screen::wizard::{
+        Answers,
+        answers::nodes::{LoginResult, LoginStage},
     },
 };
 
@@ -42,10 +42,11 @@ impl Row<'_> {
 
     /// Whether the password waits for this machine's host key. Behind another member, the machine
     /// cannot show it before that member has got the password.
-    pub(crate) fn delays_password(&self, cx: &Context) -> bool {
-        let route = self.address.and_then(|address| cx.answers.nodes.route(address));
+    pub(crate) fn delays_password(&self, answers: &Answers) -> bool {
+        let route = self.address.and_then(|address| answers.nodes.route(address));
         let hops = route.map_or(0, |route| route.via.len());
-        self.is_connecting() && hops <= rows(cx).iter().filter(|row| row.address.is_none()).count()
+        self.is_connecting()
+            && hops <= rows(answers).iter().filter(|row| row.address.is_none()).count()
     }
 
     /// Whether the machine has answered, but the login has failed.
@@ -56,11 +57,12 @@ impl Row<'_> {
 }
 
 /// Jump hosts first, then the members.
-pub(crate) fn rows(cx: &Context) -> Vec<Row<'_>> {
-    let nodes = &cx.answers.nodes;
-    let addresses = addresses(cx);
-    let keys = cx.answers.access.keys.values();
-    let keys: Vec<_> = keys.map(|key| (member_of(cx, &addresses, &key.presented), key)).collect();
+pub(crate) fn rows(answers: &Answers) -> Vec<Row<'_>> {
+    let nodes = &answers.nodes;
+    let addresses = addresses(answers);
+    let keys = answers.access.keys.values();
+    let keys: Vec<_> =
+        keys.map(|key| (member_of(answers, &addresses, &key.presented), key)).collect();
 
     let jump_hosts = keys.iter().filter(|(member, _)| member.is_none()).map(|(_, key)| Row {
         name: key.presented.host.clone(),
@@ -80,22 +82,27 @@ pub(crate) fn rows(cx: &Context) -> Vec<Row<'_>> {
 }
 
 /// The [`Row::name`] of the machine that ssh knows as `host`.
-pub(crate) fn host_label(cx: &Context, host: &str) -> String {
-    let member = find_member(cx, &addresses(cx), host, None);
-    member.map_or_else(|| host.to_owned(), |address| cx.answers.nodes.label(address))
+pub(crate) fn host_label(answers: &Answers, host: &str) -> String {
+    let member = find_member(answers, &addresses(answers), host, None);
+    member.map_or_else(|| host.to_owned(), |address| answers.nodes.label(address))
 }
 
-fn addresses(cx: &Context) -> Vec<Address> {
-    cx.answers.nodes.valid_members().into_iter().map(|(_, address)| address).collect()
+fn addresses(answers: &Answers) -> Vec<Address> {
+    answers.nodes.valid_members().into_iter().map(|(_, address)| address).collect()
 }
 
 /// The member that showed the key; `None` for a jump host.
-fn member_of(cx: &Context, members: &[Address], presented: &PresentedHostKey) -> Option<Address> {
-    let key_name = |address: &Address| cx.answers.nodes.route(*address)?.key_name.as_ref();
+fn member_of(
+    answers: &Answers,
+    members: &[Address],
+    presented: &PresentedHostKey,
+) -> Option<Address> {
+    let key_name = |address: &Address| answers.nodes.route(*address)?.key_name.as_ref();
     // Machines can share a host, and differ only in the port.
     members.iter().copied().find(|address| key_name(address) == Some(&presented.host)).or_else(
         || {
-            let member = find_member(cx, members, strip_port(&presented.host), presented.address);
+            let member =
+                find_member(answers, members, strip_port(&presented.host), presented.address);
             member.filter(|address| key_name(address).is_none())
         },
     )
@@ -103,13 +110,13 @@ fn member_of(cx: &Context, members: &[Address], presented: &PresentedHostKey) ->
 
 /// The only member that ssh knows by this name or address.
 fn find_member(
-    cx: &Context,
+    answers: &Answers,
     members: &[Address],
     host: &str,
     address_seen: Option<IpAddr>,
 ) -> Option<Address> {
     let is_match = |address: &Address| {
-        let route = cx.answers.nodes.route(*address);
+        let route = answers.nodes.route(*address);
         let target = route.and_then(|route| route.target.as_deref().or(route.host.as_deref()));
         address_seen == Some(address.ip())
             || host.parse() == Ok(address.ip())

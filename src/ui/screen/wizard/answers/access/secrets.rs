@@ -10,10 +10,7 @@ use super::{Phase, keys, rows};
 use crate::{
     cluster::Secret,
     runtime::ssh::prompt::{Prompt, Reply},
-    ui::screen::{
-        frame::{Context, Effect},
-        kit::field::Field,
-    },
+    ui::screen::{frame::Effect, kit::field::Field, wizard::Answers},
 };
 
 #[derive(Clone, Debug)]
@@ -218,9 +215,10 @@ fn is_same_question(one: &Prompt, other: &Prompt) -> bool {
 
 /// Answers the prompts for which the user has submitted something, and shows the next question.
 /// `allows_empty` is for Enter in the extra field itself.
-pub(crate) fn answer_prompts(cx: &mut Context, allows_empty: bool) -> Vec<Effect> {
-    let trusts_shown_keys = keys::untrusted(cx).is_empty();
-    let trusts_all_keys = trusts_shown_keys && !rows(cx).iter().any(|row| row.delays_password(cx));
+pub(crate) fn answer_prompts(answers: &mut Answers, allows_empty: bool) -> Vec<Effect> {
+    let trusts_shown_keys = keys::untrusted(answers).is_empty();
+    let trusts_all_keys =
+        trusts_shown_keys && !rows(answers).iter().any(|row| row.delays_password(answers));
     let may_answer = |prompt: &Prompt| match prompt {
         // A passphrase stays on this computer, where it unlocks a key file.
         Prompt::Passphrase { .. } => true,
@@ -230,8 +228,8 @@ pub(crate) fn answer_prompts(cx: &mut Context, allows_empty: bool) -> Vec<Effect
         _ => trusts_all_keys,
     };
 
-    let is_submitted = cx.answers.access.phase == Phase::Submitted;
-    let secrets = &mut cx.answers.access.secrets;
+    let is_submitted = answers.access.phase == Phase::Submitted;
+    let secrets = &mut answers.access.secrets;
     let mut effects = Vec::new();
     if is_submitted && secrets.extra_prompt().is_some_and(may_answer) {
         effects.extend(secrets.send_extra(allows_empty));

@@ -11,7 +11,10 @@ use crate::{
     ui::screen::{
         frame::{Context, Destination, Effect, JobError, PageId},
         model::job::Job,
-        wizard::answers::{access, etcd::purpose, nodes::LoginResult},
+        wizard::{
+            Answers,
+            answers::{access, etcd::purpose, nodes::LoginResult},
+        },
     },
 };
 
@@ -82,9 +85,9 @@ impl State {
 
 impl NamedFolder {
     /// Reads `NODE:FOLDER` or `USER@NODE:FOLDER`, as scp takes it, with a member's name or address.
-    pub(super) fn parse(cx: &Context, text: &str) -> Option<Self> {
+    pub(super) fn parse(answers: &Answers, text: &str) -> Option<Self> {
         let without_user = text.split_once('@').map_or(text, |(_, rest)| rest);
-        members(cx).into_iter().find_map(|member| {
+        members(answers).into_iter().find_map(|member| {
             let ip = member.address.ip();
             let hosts = [member.name.to_string(), ip.to_string(), format!("[{ip}]"), member.host()];
             let path = hosts.iter().find_map(|host| {
@@ -105,90 +108,96 @@ impl NamedFolder {
     }
 }
 
-fn members(cx: &Context) -> Vec<Member> {
-    let shared = cx.answers.access.login();
-    let rows = cx.answers.nodes.members().unwrap_or_default().into_iter();
+fn members(answers: &Answers) -> Vec<Member> {
+    let shared = answers.access.login();
+    let rows = answers.nodes.members().unwrap_or_default().into_iter();
     rows.map(|(name, address)| {
-        let target = cx.answers.nodes.ssh_target(&name, cx.answers.access.user());
+        let target = answers.nodes.ssh_target(&name, answers.access.user());
         Member { name, address, login: target.login.or(&shared), ssh_host: target.host }
     })
     .collect()
 }
 
 /// Searches again, unless the last search has the answer for the same members.
-pub(super) fn refresh(cx: &mut Context) -> Vec<Effect> {
-    let state = &cx.answers.certificates.on_nodes;
+pub(super) fn refresh(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    let state = &answers.certificates.on_nodes;
     let is_complete = matches!(&state.search, Search::Done(result) if !result.offers.is_empty() || result.searched.len() == state.members.len());
-    if is_complete && state.members == members(cx) {
+    if is_complete && state.members == members(answers) {
         return Vec::new();
     }
-    start(cx, state.named.clone())
+    start(cx, answers, state.named.clone())
 }
 
 /// Searches the `named` folder, or else the usual ones.
-pub(crate) fn start(cx: &mut Context, named: Option<NamedFolder>) -> Vec<Effect> {
-    let state = &mut cx.answers.certificates.on_nodes;
+pub(crate) fn start(
+    cx: &mut Context,
+    answers: &mut Answers,
+    named: Option<NamedFolder>,
+) -> Vec<Effect> {
+    let state = &mut answers.certificates.on_nodes;
     state.turn_off();
     if cx.capabilities.fetch {
         state.search = Search::AwaitingLogins;
         state.named = named;
     }
-    advance(cx)
+    advance(cx, answers)
 }
 
 /// Begins a search that has waited, once every login has its result.
-pub(crate) fn advance(cx: &mut Context) -> Vec<Effect> {
-    let state = &cx.answers.certificates.on_nodes;
+pub(crate) fn advance(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    let state = &answers.certificates.on_nodes;
     if state.search != Search::AwaitingLogins {
         return Vec::new();
     }
     // Access is skipped while the logins are still being tried, as they are in a resumed draft.
-    if cx.page == PageId::Certificates && !state.has_seen_access && access::has_prompts(cx) {
-        cx.answers.certificates.on_nodes.search = Search::Off;
-        return access::open(cx);
+    if cx.page == PageId::Certificates && !state.has_seen_access && access::has_prompts(cx, answers)
+    {
+        answers.certificates.on_nodes.search = Search::Off;
+        return access::open(cx, answers);
     }
 
-    let members = members(cx);
+    let members = members(answers);
     let only = state.named.as_ref().and_then(|named| named.node.as_ref());
     let mut nodes = Vec::new();
     for member in members.iter().filter(|member| only.is_none_or(|node| *node == member.name)) {
-        match cx.answers.nodes.logins.get(&member.address) {
+        match answers.nodes.logins.get(&member.address) {
             Some(LoginResult::Pending) => return Vec::new(),
             Some(LoginResult::LoggedIn { .. }) => nodes.push(member.name.clone()),
             _ => {}
         }
     }
     if nodes.is_empty() {
-        return finish(cx, SearchResult::default());
+        return finish(cx, answers, SearchResult::default());
     }
 
     let folder = state.named.as_ref().map(NamedFolder::on_node);
     let request = Box::new(SearchRequest { members, nodes, folder, ca: None });
-    cx.answers.certificates.on_nodes.members.clone_from(&request.members);
-    cx.answers.certificates.on_nodes.search = Search::Running(request.clone());
+    answers.certificates.on_nodes.members.clone_from(&request.members);
+    answers.certificates.on_nodes.search = Search::Running(request.clone());
     vec![Effect::Job(Job::SearchNodes(request))]
 }
 
 /// Takes the result of a search, unless a newer one has replaced it.
 pub(crate) fn on_searched(
     cx: &mut Context,
+    answers: &mut Answers,
     request: Box<SearchRequest>,
     result: SearchResult,
 ) -> Vec<Effect> {
-    if cx.answers.certificates.on_nodes.search == Search::Running(request) {
-        finish(cx, result)
+    if answers.certificates.on_nodes.search == Search::Running(request) {
+        finish(cx, answers, result)
     } else {
         Vec::new()
     }
 }
 
-fn finish(cx: &mut Context, result: SearchResult) -> Vec<Effect> {
+fn finish(cx: &mut Context, answers: &mut Answers, result: SearchResult) -> Vec<Effect> {
     let has_lab_files = result.offers.iter().any(|offer| offer.is_in_home && offer.has_lab_names());
     if has_lab_files && cx.page == PageId::Certificates {
-        purpose::propose_lab(&mut cx.answers.etcd);
+        purpose::propose_lab(&mut answers.etcd);
     }
 
-    let state = &mut cx.answers.certificates;
+    let state = &mut answers.certificates;
     if let Some(NamedFolder { node: Some(node), path }) = &state.on_nodes.named
         && let Folder::Reading(request) = &state.folder
         && result.offers.is_empty()
@@ -225,8 +234,8 @@ fn finish(cx: &mut Context, result: SearchResult) -> Vec<Effect> {
 }
 
 /// A sentence about a search of all nodes that has found nothing.
-pub(crate) fn describe_empty_search(cx: &Context) -> Option<String> {
-    let state = &cx.answers.certificates.on_nodes;
+pub(crate) fn describe_empty_search(answers: &Answers) -> Option<String> {
+    let state = &answers.certificates.on_nodes;
     let Search::Done(result) = &state.search else { return None };
     let place = match &state.named {
         Some(NamedFolder { node: Some(_), .. }) => return None,
@@ -235,10 +244,10 @@ pub(crate) fn describe_empty_search(cx: &Context) -> Option<String> {
     };
     Some(match result.searched.as_slice() {
         [] => "quorate could not look on the machines, because no login has worked.".to_owned(),
-        all if all.len() == members(cx).len() && state.named.is_none() => {
+        all if all.len() == members(answers).len() && state.named.is_none() => {
             "The machines have none.".to_owned()
         }
-        all if all.len() == members(cx).len() => {
+        all if all.len() == members(answers).len() => {
             format!("The machines have no certificates in {place}.")
         }
         some => format!("No certificates in {place}, but only {} answered.", list(some)),

@@ -16,7 +16,10 @@ use crate::{
     },
     ui::screen::{
         frame::Context,
-        wizard::answers::nodes::{self, LoginResult},
+        wizard::{
+            Answers,
+            answers::nodes::{self, LoginResult},
+        },
     },
 };
 
@@ -35,13 +38,13 @@ pub enum SurveyState<'a> {
 }
 
 /// One entry per valid row, in row order.
-pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
-    let members = cx.answers.nodes.valid_members();
+pub fn machines<'a>(cx: &Context, answers: &'a Answers) -> Vec<Machine<'a>> {
+    let members = answers.nodes.valid_members();
 
-    let login = |address: Address| cx.answers.nodes.logins.get(&address);
+    let login = |address: Address| answers.nodes.logins.get(&address);
     let surveys = members.iter().filter_map(|(_, address)| facts(login(*address)?));
     let median_ms = cross_node::median_ahead_ms(surveys).unwrap_or_default();
-    let identity = cluster(cx).ok().map(|cluster| Identity::predict(&cluster));
+    let identity = cluster(answers).ok().map(|cluster| Identity::predict(&cluster));
 
     members
         .into_iter()
@@ -65,10 +68,10 @@ pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
 }
 
 /// Why some machine cannot install the distribution's etcd package, as a sentence.
-pub(super) fn package_obstacle(cx: &Context) -> Option<String> {
-    let members = cx.answers.nodes.members().unwrap_or_default();
+pub(super) fn package_obstacle(answers: &Answers) -> Option<String> {
+    let members = answers.nodes.members().unwrap_or_default();
     let mut surveys =
-        members.iter().filter_map(|(_, address)| facts(cx.answers.nodes.logins.get(address)?));
+        members.iter().filter_map(|(_, address)| facts(answers.nodes.logins.get(address)?));
     let reason = surveys.find_map(|facts| {
         if facts.obstacles.lacks_apt {
             return Some("Without apt".to_owned());
@@ -83,9 +86,9 @@ pub(super) fn package_obstacle(cx: &Context) -> Option<String> {
 }
 
 /// Whether every machine was surveyed, and passes the `test`.
-pub(super) fn all_surveyed(cx: &Context, test: fn(&Facts) -> bool) -> bool {
-    let passes = |address| cx.answers.nodes.logins.get(address).and_then(facts).is_some_and(test);
-    let members = cx.answers.nodes.members().unwrap_or_default();
+pub(super) fn all_surveyed(answers: &Answers, test: fn(&Facts) -> bool) -> bool {
+    let passes = |address| answers.nodes.logins.get(address).and_then(facts).is_some_and(test);
+    let members = answers.nodes.members().unwrap_or_default();
     members.iter().all(|(_, address)| passes(address))
 }
 
@@ -143,16 +146,16 @@ fn existing_etcd(name: &MemberName, facts: &Facts, identity: Option<&Identity>) 
 }
 
 /// What is wrong with the machines, or with the version for them.
-pub fn warnings(cx: &Context) -> Vec<String> {
-    let Ok(cluster) = cluster(cx) else { return Vec::new() };
-    let state = &cx.answers.etcd;
+pub fn warnings(answers: &Answers) -> Vec<String> {
+    let Ok(cluster) = cluster(answers) else { return Vec::new() };
+    let state = &answers.etcd;
 
     let mut warnings = Vec::new();
     if let Ok(Etcd { source: Source::Mirror(url), .. }) = state.etcd() {
         warnings.extend(url_login::commit_warning("cluster.toml", &url).map(|clause| clause + "."));
     }
     if let Ok(release) = version::release(state)
-        && let Some(version) = release.or_else(|| package_version(cx))
+        && let Some(version) = release.or_else(|| package_version(answers))
         && purpose::is_for_kubeadm(state)
         && !kubeadm::accepts(version)
     {
@@ -162,10 +165,10 @@ pub fn warnings(cx: &Context) -> Vec<String> {
         ));
     }
     if purpose::is_lab(state) {
-        warnings.extend(package_obstacle(cx));
+        warnings.extend(package_obstacle(answers));
     }
 
-    warnings.extend(cross_node_warnings(&cluster, surveys(cx, &cluster)));
+    warnings.extend(cross_node_warnings(&cluster, surveys(answers, &cluster)));
     let total = cluster.members.len();
     if total % 2 == 0 || total < 3 {
         warnings.push(format!("{}: {}.", count(total, "member"), nodes::describe_tolerance(total)));
@@ -174,18 +177,18 @@ pub fn warnings(cx: &Context) -> Vec<String> {
 }
 
 /// The facts of each member whose machine has been surveyed.
-fn surveys(cx: &Context, cluster: &Cluster) -> BTreeMap<MemberName, Facts> {
+fn surveys(answers: &Answers, cluster: &Cluster) -> BTreeMap<MemberName, Facts> {
     let surveys = cluster.members.iter().filter_map(|member| {
-        let facts = facts(cx.answers.nodes.logins.get(&member.address)?)?;
+        let facts = facts(answers.nodes.logins.get(&member.address)?)?;
         Some((member.name.clone(), facts.clone()))
     });
     surveys.collect()
 }
 
 /// The version of the distribution's package, if all machines have or offer the same one.
-pub fn package_version(cx: &Context) -> Option<EtcdVersion> {
-    let mut versions = cx.answers.nodes.valid_members().into_iter().map(|(_, address)| {
-        let facts = facts(cx.answers.nodes.logins.get(&address)?)?;
+pub fn package_version(answers: &Answers) -> Option<EtcdVersion> {
+    let mut versions = answers.nodes.valid_members().into_iter().map(|(_, address)| {
+        let facts = facts(answers.nodes.logins.get(&address)?)?;
         facts.installed.or(facts.offered)
     });
     let first = versions.next()??;

@@ -9,7 +9,7 @@ use crate::{
         backup::{BackupPolicy, check_schedule},
         file::etcd::{is_absolute_path, unsafe_path_char},
     },
-    ui::screen::frame::Context,
+    ui::screen::wizard::Answers,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,8 +40,8 @@ impl Setting {
     ];
 
     /// The error is a sentence for below the field.
-    pub(crate) fn check(self, cx: &Context) -> Result<(), String> {
-        let state = &cx.answers.etcd;
+    pub(crate) fn check(self, answers: &Answers) -> Result<(), String> {
+        let state = &answers.etcd;
         let text = state.text(self);
         match self {
             Self::Name => parse_name(text).map(drop),
@@ -51,17 +51,19 @@ impl Setting {
             Self::Folder => Ok(()),
             Self::Token => parse_token(text).map(drop),
             Self::DataDir => parse_data_dir(text).map(drop),
-            Self::Version => match (version::release(state)?, machines::package_obstacle(cx)) {
-                (None, Some(obstacle)) => Err(obstacle),
-                _ => Ok(()),
-            },
+            Self::Version => {
+                match (version::release(state)?, machines::package_obstacle(answers)) {
+                    (None, Some(obstacle)) => Err(obstacle),
+                    _ => Ok(()),
+                }
+            }
             Self::Source => version::source(state).map(drop),
             Self::Backups => parse_backups(text).map(drop),
         }
     }
 
-    pub(crate) fn first_error(cx: &Context) -> Option<(Self, String)> {
-        Self::ALL.into_iter().find_map(|setting| Some((setting, setting.check(cx).err()?)))
+    pub(crate) fn first_error(answers: &Answers) -> Option<(Self, String)> {
+        Self::ALL.into_iter().find_map(|setting| Some((setting, setting.check(answers).err()?)))
     }
 }
 

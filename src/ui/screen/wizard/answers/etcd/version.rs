@@ -3,7 +3,10 @@
 use super::{Setting, State, machines};
 use crate::{
     cluster::{self, Etcd, EtcdVersion, etcd::Source, kubeadm, url_login},
-    ui::screen::frame::{Context, PageId},
+    ui::screen::{
+        frame::{Context, PageId},
+        wizard::Answers,
+    },
 };
 
 /// The version that stands for the distribution's package.
@@ -38,9 +41,9 @@ pub(super) fn etcd(state: &State) -> Result<Etcd, String> {
 }
 
 /// Stops proposing the package if a machine cannot install it. An open form keeps its text.
-pub(crate) fn avoid_package(cx: &mut Context) {
-    cx.answers.etcd.avoids_package = machines::package_obstacle(cx).is_some();
+pub(crate) fn avoid_package(cx: &mut Context, answers: &mut Answers) {
+    answers.etcd.avoids_package = machines::package_obstacle(answers).is_some();
     if cx.page != PageId::Settings {
-        cx.answers.etcd.update_defaults();
+        answers.etcd.update_defaults();
     }
 }

@@ -10,6 +10,7 @@ use crate::{
     ui::screen::{
         frame::{Context, Effect, PageId},
         model::job::{Job, LoginRequest},
+        wizard::Answers,
     },
 };
 
@@ -72,17 +73,17 @@ pub enum LoginStage {
 }
 
 /// The cluster so far: the valid rows, and the answers from the other pages.
-fn draft_cluster(cx: &Context) -> Option<Cluster> {
-    let data = cx.answers.etcd.data_dir();
+fn draft_cluster(answers: &Answers) -> Option<Cluster> {
+    let data = answers.etcd.data_dir();
     let member =
         |(name, address)| Member { name, address, login: Login::default(), ssh_host: None };
     Some(Cluster {
         name: "sketch".parse().ok()?,
         token: "sketch".parse().ok()?,
-        login: cx.answers.access.login(),
+        login: answers.access.login(),
         tls: TlsPaths { ca: "".into(), cert: "".into(), key: "".into() },
         data_dir: if data.starts_with('/') { data } else { DATA_DIR }.into(),
-        members: cx.answers.nodes.valid_members().into_iter().map(member).collect(),
+        members: answers.nodes.valid_members().into_iter().map(member).collect(),
     })
 }
 
@@ -120,15 +121,15 @@ impl State {
 }
 
 /// Repeats every login and survey that is not still running.
-pub(crate) fn retry_logins(cx: &mut Context) -> Vec<Effect> {
-    cx.answers.nodes.logins.retain(|_, login| *login == LoginResult::Pending);
-    start_logins(cx)
+pub(crate) fn retry_logins(answers: &mut Answers) -> Vec<Effect> {
+    answers.nodes.logins.retain(|_, login| *login == LoginResult::Pending);
+    start_logins(answers)
 }
 
 /// Looks up and tries every valid row that has not been tried yet.
-pub(crate) fn start_logins(cx: &mut Context) -> Vec<Effect> {
-    let Some(cluster) = draft_cluster(cx) else { return Vec::new() };
-    let nodes = &mut cx.answers.nodes;
+pub(crate) fn start_logins(answers: &mut Answers) -> Vec<Effect> {
+    let Some(cluster) = draft_cluster(answers) else { return Vec::new() };
+    let nodes = &mut answers.nodes;
     let mut effects = Vec::new();
 
     // The timeout of a mistyped port must not replace the result for the corrected one.
@@ -161,10 +162,11 @@ pub(crate) fn start_logins(cx: &mut Context) -> Vec<Effect> {
 /// Stores the route in the row that still has this machine, and continues if the user waits for it.
 pub(crate) fn on_route_resolved(
     cx: &mut Context,
+    answers: &mut Answers,
     machine: &Machine,
     route: &SshRoute,
 ) -> Vec<Effect> {
-    let nodes = &mut cx.answers.nodes;
+    let nodes = &mut answers.nodes;
     for row in nodes.rows.iter_mut().filter(|row| row.machine() == Some(machine)) {
         row.lookup = Lookup::Done(Box::new(route.clone()));
         let Some(address) = route.address.filter(|_| machine.address.is_none()) else { continue };
@@ -175,5 +177,5 @@ pub(crate) fn on_route_resolved(
         nodes.logins.entry(address).or_insert(LoginResult::Pending);
     }
 
-    if nodes.is_waiting && cx.page == PageId::Nodes { super::submit(cx) } else { Vec::new() }
+    if nodes.is_waiting && cx.page == PageId::Nodes { super::submit(answers) } else { Vec::new() }
 }

@@ -8,7 +8,7 @@ use super::{LoginResult, Row, RowId, State};
 use crate::{
     cluster::{Address, ClusterName, MemberName},
     logic::machine_list::{is_neutral_name, member_name, neutral_name},
-    ui::screen::frame::Context,
+    ui::screen::wizard::Answers,
 };
 
 impl State {
@@ -44,20 +44,20 @@ impl State {
 }
 
 /// Notes the host name that a login has shown, on whichever page that happens.
-pub(crate) fn learn_host_name(cx: &mut Context, address: Address, login: &LoginResult) {
+pub(crate) fn learn_host_name(answers: &mut Answers, address: Address, login: &LoginResult) {
     let LoginResult::LoggedIn { facts: Some(facts), .. } = login else { return };
-    let before = cx.answers.nodes.names();
-    for row in cx.answers.nodes.rows.iter_mut().filter(|row| row.address() == Some(address)) {
+    let before = answers.nodes.names();
+    for row in answers.nodes.rows.iter_mut().filter(|row| row.address() == Some(address)) {
         row.host_name = member_name(&facts.hostname);
     }
-    if cx.answers.nodes.names() != before {
-        suggest_cluster_name(cx);
+    if answers.nodes.names() != before {
+        suggest_cluster_name(answers);
     }
 }
 
 /// `icc-etcd` for `icc-etcd-1` and its siblings, `db-etcd` for `db1` and `db2`, or else `etcd`.
-pub(crate) fn suggest_cluster_name(cx: &mut Context) {
-    let names = cx.answers.nodes.names();
+pub(crate) fn suggest_cluster_name(answers: &mut Answers) {
+    let names = answers.nodes.names();
     let stem = names
         .values()
         .filter(|name| !is_neutral_name(name))
@@ -67,5 +67,5 @@ pub(crate) fn suggest_cluster_name(cx: &mut Context) {
 
     let name = if stem.contains("etcd") { stem.to_owned() } else { format!("{stem}-etcd") };
     let is_usable = stem.len() > 1 && name.parse::<ClusterName>().is_ok();
-    cx.answers.etcd.suggest_name(if is_usable { &name } else { "etcd" });
+    answers.etcd.suggest_name(if is_usable { &name } else { "etcd" });
 }

@@ -6,44 +6,49 @@ use crate::{
     runtime::ssh::{prompt::Prompt, ssh_config::UserSource},
     ui::screen::{
         frame::Context,
-        wizard::answers::{
-            access::{Row, host_label, login, rows},
-            nodes::{LoginResult, LoginStage},
+        wizard::{
+            Answers,
+            answers::{
+                access::{Row, host_label, login, rows},
+                nodes::{LoginResult, LoginStage},
+            },
         },
     },
 };
 
 /// The error below the password field.
-pub(super) fn password_error(cx: &Context) -> Option<String> {
-    let secrets = &cx.answers.access.secrets;
-    if let Some(error) = secrets.password_prompt().and_then(|prompt| refusal(cx, prompt)) {
+pub(super) fn password_error(answers: &Answers) -> Option<String> {
+    let secrets = &answers.access.secrets;
+    if let Some(error) = secrets.password_prompt().and_then(|prompt| refusal(answers, prompt)) {
         return Some(error);
     }
 
     // After the third wrong password, a login fails instead of asking again.
-    let machine = host_label(cx, secrets.trial_host()?);
-    let row = rows(cx).into_iter().find(|row| row.name == machine)?;
-    has_refused_login(&row).then(|| wrong_password(cx, &machine))
+    let machine = host_label(answers, secrets.trial_host()?);
+    let row = rows(answers).into_iter().find(|row| row.name == machine)?;
+    has_refused_login(&row).then(|| wrong_password(answers, &machine))
 }
 
 /// Why `prompt` is asked again; `None` the first time.
-pub(super) fn refusal(cx: &Context, prompt: &Prompt) -> Option<String> {
+pub(super) fn refusal(answers: &Answers, prompt: &Prompt) -> Option<String> {
     Some(match prompt {
-        Prompt::Password { host, is_retry: true, .. } => wrong_password(cx, &host_label(cx, host)),
+        Prompt::Password { host, is_retry: true, .. } => {
+            wrong_password(answers, &host_label(answers, host))
+        }
         Prompt::SudoPassword { host, is_retry: true, .. } => {
-            format!("sudo on {} refused the password.", host_label(cx, host))
+            format!("sudo on {} refused the password.", host_label(answers, host))
         }
         Prompt::Passphrase { is_retry: true, .. } => "That passphrase is wrong.".to_owned(),
         Prompt::Interactive { host, is_retry: true, .. } => {
-            format!("{} refused the last login.", host_label(cx, host))
+            format!("{} refused the last login.", host_label(answers, host))
         }
         _ => return None,
     })
 }
 
-fn wrong_password(cx: &Context, machine: &str) -> String {
+fn wrong_password(answers: &Answers, machine: &str) -> String {
     // A server does not say which of the answers was wrong.
-    if cx.answers.access.secrets.needs_code {
+    if answers.access.secrets.needs_code {
         format!("{machine} refused this user, password or answer.")
     } else {
         format!("{machine} refused this user or password.")
@@ -51,14 +56,14 @@ fn wrong_password(cx: &Context, machine: &str) -> String {
 }
 
 /// What the answer to `prompt` is for.
-pub(super) fn subject(cx: &Context, prompt: &Prompt) -> String {
+pub(super) fn subject(cx: &Context, answers: &Answers, prompt: &Prompt) -> String {
     match prompt {
         Prompt::Passphrase { file, .. } => format!("for {}", cx.path(file)),
         Prompt::Password { user, host, .. } | Prompt::SudoPassword { owner: user, host, .. } => {
-            format!("for {user} on {}", host_label(cx, host))
+            format!("for {user} on {}", host_label(answers, host))
         }
         Prompt::Interactive { host, prompt, .. } => {
-            format!("{} asks: {prompt}", host_label(cx, host))
+            format!("{} asks: {prompt}", host_label(answers, host))
         }
         Prompt::HostKey { .. } | Prompt::EtcdLogin { .. } => String::new(),
     }
@@ -68,8 +73,8 @@ fn has_refused_login(row: &Row<'_>) -> bool {
     matches!(row.login, Some(LoginResult::Failed { stage: LoginStage::Login, .. }))
 }
 
-pub(super) fn hint(cx: &Context, focus: Option<Item>) -> String {
-    let secrets = &cx.answers.access.secrets;
+pub(super) fn hint(cx: &Context, answers: &Answers, focus: Option<Item>) -> String {
+    let secrets = &answers.access.secrets;
     match focus {
         Some(Item::KeyFile | Item::UseKeyFile) => {
             "A private key on this computer, as for `ssh -i`.".to_owned()
@@ -78,23 +83,25 @@ pub(super) fn hint(cx: &Context, focus: Option<Item>) -> String {
         Some(Item::Extra) if matches!(secrets.extra_prompt(), Some(Prompt::Passphrase { .. })) => {
             "quorate never saves it. Leave it empty to log in without this key.".to_owned()
         }
-        Some(Item::Extra) => outcome(cx).unwrap_or_else(|| "quorate never saves it.".to_owned()),
-        Some(Item::User) => outcome(cx).unwrap_or_else(|| user_hint(cx)),
-        _ => outcome(cx).unwrap_or_else(|| {
+        Some(Item::Extra) => {
+            outcome(answers).unwrap_or_else(|| "quorate never saves it.".to_owned())
+        }
+        Some(Item::User) => outcome(answers).unwrap_or_else(|| user_hint(cx, answers)),
+        _ => outcome(answers).unwrap_or_else(|| {
             "quorate also uses this password for sudo, and never saves it.".to_owned()
         }),
     }
 }
 
 /// The result of the logins, or what holds them up. `None` while they run or ask.
-fn outcome(cx: &Context) -> Option<String> {
-    let secrets = &cx.answers.access.secrets;
-    let mut rows = rows(cx);
+fn outcome(answers: &Answers) -> Option<String> {
+    let secrets = &answers.access.secrets;
+    let mut rows = rows(answers);
     if let Some(row) = rows.iter().find(|row| row.key.is_some_and(|key| !key.is_trusted())) {
         return Some(format!("Continue shows the host key of {} first.", row.name));
     }
     if secrets.has_password()
-        && let Some(row) = rows.iter().find(|row| row.delays_password(cx))
+        && let Some(row) = rows.iter().find(|row| row.delays_password(answers))
     {
         return Some(format!("The password waits for the host key of {}.", row.name));
     }
@@ -116,9 +123,9 @@ fn outcome(cx: &Context) -> Option<String> {
     }
 }
 
-fn user_hint(cx: &Context) -> String {
-    let field = &cx.answers.access.account.user_field;
-    let proposed = login::tried_user(cx).filter(|(user, _)| user == field.text());
+fn user_hint(cx: &Context, answers: &Answers) -> String {
+    let field = &answers.access.account.user_field;
+    let proposed = login::tried_user(answers).filter(|(user, _)| user == field.text());
     match proposed {
         Some((_, UserSource::LocalUser)) => {
             "This is your name on this computer. Type to replace it.".to_owned()

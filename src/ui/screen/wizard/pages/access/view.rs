@@ -13,6 +13,7 @@ use crate::{
         frame::{Context, form::view::FormView},
         kit::{field::Field, panel::Panel, row_writer::RowWriter, text, theme::Theme},
         wizard::{
+            Answers,
             answers::{
                 access::{Row, host_label, login, rows},
                 nodes::LoginResult,
@@ -22,8 +23,14 @@ use crate::{
     },
 };
 
-pub(super) fn draw(page: &Access, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let mut machines = rows(cx);
+pub(super) fn draw(
+    page: &Access,
+    cx: &Context,
+    answers: &Answers,
+    theme: &Theme,
+    mut writer: RowWriter<'_>,
+) {
+    let mut machines = rows(answers);
     machines.retain(|row| row.address.is_some());
     let subtitle = match machines.len() {
         0 | 1 => String::new(),
@@ -31,28 +38,35 @@ pub(super) fn draw(page: &Access, cx: &Context, theme: &Theme, mut writer: RowWr
         count => format!("for all {}", number(count)),
     };
 
-    let is_active = FormView::new(page, cx, theme).is_active();
-    let height = Panel::measure(&mut writer, |writer| draw_fields(page, cx, theme, writer));
+    let is_active = FormView::new(page, cx, answers, theme).is_active();
+    let height =
+        Panel::measure(&mut writer, |writer| draw_fields(page, cx, answers, theme, writer));
     let panel = Panel::new("Login").subtitle(subtitle).active(is_active);
-    draw_fields(page, cx, theme, &mut panel.around(theme, &mut writer, height));
+    draw_fields(page, cx, answers, theme, &mut panel.around(theme, &mut writer, height));
 
     let table = machines.iter().map(|row| {
-        let (symbol, text, style) = login_status(cx, row, &machines, theme);
+        let (symbol, text, style) = login_status(cx, answers, row, &machines, theme);
         MachineRow::new(&row.name, symbol, text, style)
     });
     machine_table::draw("Machines", &table.collect::<Vec<_>>(), theme, &mut writer);
 }
 
-fn draw_fields(page: &Access, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let account = &cx.answers.access.account;
-    let secrets = &cx.answers.access.secrets;
+fn draw_fields(
+    page: &Access,
+    cx: &Context,
+    answers: &Answers,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
+    let account = &answers.access.account;
+    let secrets = &answers.access.secrets;
     let longest_label = secrets.extra.as_ref().map_or(0, |extra| text::width(label(&extra.prompt)));
     let label_width = longest_label.max("Password".len()) + 3;
-    let form = FormView::new(page, cx, theme).label_width(label_width);
+    let form = FormView::new(page, cx, answers, theme).label_width(label_width);
     let indent = " ".repeat(2 + label_width);
 
     // A default that was learned after the page opened is shown, but never enters the field.
-    let default = login::tried_user(cx).map(|(user, _)| Field::suggested(user));
+    let default = login::tried_user(answers).map(|(user, _)| Field::suggested(user));
     let is_unset = account.user_field.is_empty() && account.user_field.is_suggestion();
     let user = default.as_ref().filter(|_| is_unset).unwrap_or(&account.user_field);
     form.field(writer, &Item::User, "User", user);
@@ -60,7 +74,7 @@ fn draw_fields(page: &Access, cx: &Context, theme: &Theme, writer: &mut RowWrite
         form.field(writer, &Item::KeyFile, "Key file", field);
     }
 
-    let error = status::password_error(cx);
+    let error = status::password_error(answers);
     let is_in_use = secrets.has_password() && secrets.password_prompt().is_none();
     let mut password = secrets.password_field.clone();
     if password.is_empty() && is_in_use && error.is_none() {
@@ -69,17 +83,17 @@ fn draw_fields(page: &Access, cx: &Context, theme: &Theme, writer: &mut RowWrite
     password.error = error;
     form.field(writer, &Item::Password, "Password", &password);
     if let Some(prompt) = secrets.password_prompt()
-        && cx.answers.nodes.users().iter().any(|user| user != account.user_field.text())
+        && answers.nodes.users().iter().any(|user| user != account.user_field.text())
     {
-        writer.wrapped(&indent, &indent, &status::subject(cx, prompt), theme.dim);
+        writer.wrapped(&indent, &indent, &status::subject(cx, answers, prompt), theme.dim);
     }
 
     if let Some(extra) = &secrets.extra {
         let mut field = extra.field.clone();
-        field.error = secrets.extra_prompt().and_then(|prompt| status::refusal(cx, prompt));
+        field.error = secrets.extra_prompt().and_then(|prompt| status::refusal(answers, prompt));
         form.field(writer, &Item::Extra, label(&extra.prompt), &field);
         if let Some(prompt) = secrets.extra_prompt() {
-            writer.wrapped(&indent, &indent, &status::subject(cx, prompt), theme.dim);
+            writer.wrapped(&indent, &indent, &status::subject(cx, answers, prompt), theme.dim);
         }
     }
 }
@@ -95,6 +109,7 @@ fn label(prompt: &Prompt) -> &'static str {
 
 fn login_status(
     cx: &Context,
+    answers: &Answers,
     row: &Row<'_>,
     machines: &[Row<'_>],
     theme: &Theme,
@@ -107,19 +122,19 @@ fn login_status(
             (symbol, format!("{user}, {}{root}", credential(cx, auth_method)), theme.plain)
         }
         Some(LoginResult::Failed { reason, .. }) => (theme.error(), reason.clone(), theme.plain),
-        Some(LoginResult::Pending) | None => pending_status(cx, row, machines, theme),
+        Some(LoginResult::Pending) | None => pending_status(answers, row, machines, theme),
     }
 }
 
 fn pending_status(
-    cx: &Context,
+    answers: &Answers,
     row: &Row<'_>,
     machines: &[Row<'_>],
     theme: &Theme,
 ) -> (Span<'static>, String, Style) {
-    let secrets = &cx.answers.access.secrets;
+    let secrets = &answers.access.secrets;
     let waiting = |text: &str| (theme.muted("·"), text.to_owned(), theme.dim);
-    let is_here = |host: &str| host_label(cx, host) == row.name;
+    let is_here = |host: &str| host_label(answers, host) == row.name;
     for prompt in secrets.prompts() {
         return match prompt {
             Prompt::Password { host, is_retry: true, .. } if is_here(host) => {
@@ -133,7 +148,8 @@ fn pending_status(
         };
     }
 
-    let trial = secrets.trial_host().filter(|host| !is_here(host)).map(|host| host_label(cx, host));
+    let trial =
+        secrets.trial_host().filter(|host| !is_here(host)).map(|host| host_label(answers, host));
     let is_after_trial =
         machines.iter().any(|other| other.is_pending() && trial.as_ref() == Some(&other.name));
     match row.key {

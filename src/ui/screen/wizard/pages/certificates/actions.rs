@@ -8,39 +8,42 @@ use crate::{
         frame::{Context, Destination, Effect},
         kit::field::Field,
         model::job::Job,
-        wizard::answers::{
-            certificates::{self, Folder, Origin, View, folder_contents, on_nodes},
-            etcd,
+        wizard::{
+            Answers,
+            answers::{
+                certificates::{self, Folder, Origin, View, folder_contents, on_nodes},
+                etcd,
+            },
         },
     },
 };
 
 /// Takes typed or pasted text as the folder, whatever is selected.
-pub(super) fn take_as_folder(cx: &mut Context, text: &str) -> Vec<Effect> {
+pub(super) fn take_as_folder(cx: &mut Context, answers: &mut Answers, text: &str) -> Vec<Effect> {
     let Some(line) = text.lines().map(str::trim).find(|line| !line.is_empty()) else {
         return Vec::new();
     };
-    cx.answers.certificates.restore_folder(&line.replace(char::is_control, ""));
-    certificates::read(cx)
+    answers.certificates.restore_folder(&line.replace(char::is_control, ""));
+    certificates::read(cx, answers)
 }
 
 /// Goes back by one view. The folder's text stays.
-pub(super) fn back(cx: &mut Context) -> Vec<Effect> {
-    let state = &mut cx.answers.certificates;
+pub(super) fn back(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    let state = &mut answers.certificates;
     state.on_nodes.continues_if_empty = false;
     match state.view {
-        View::Found if state.on_nodes.named.is_some() => choose(cx, Origin::Files),
+        View::Found if state.on_nodes.named.is_some() => choose(cx, answers, Origin::Files),
         View::Folder => {
             state.folder = Folder::Unset;
             state.view = if state.on_nodes.has_found_any { View::Found } else { View::Origins };
-            on_nodes::start(cx, None)
+            on_nodes::start(cx, answers, None)
         }
         View::Origins | View::Found => vec![Effect::Open(Destination::Previous)],
     }
 }
 
-pub(super) fn choose(cx: &mut Context, origin: Origin) -> Vec<Effect> {
-    let state = &mut cx.answers.certificates;
+pub(super) fn choose(cx: &mut Context, answers: &mut Answers, origin: Origin) -> Vec<Effect> {
+    let state = &mut answers.certificates;
     // An early Enter must not create another CA for machines that have one.
     if state.view == View::Origins && state.origin.is_none() && state.on_nodes.is_searching() {
         state.on_nodes.continues_if_empty = true;
@@ -60,15 +63,15 @@ pub(super) fn choose(cx: &mut Context, origin: Origin) -> Vec<Effect> {
             state.on_nodes.turn_off();
         }
     }
-    if origin == Origin::CompanyCa { request(cx) } else { Vec::new() }
+    if origin == Origin::CompanyCa { request(cx, answers) } else { Vec::new() }
 }
 
 /// Handles the first button.
-pub(super) fn proceed(cx: &mut Context) -> Vec<Effect> {
-    let state = &mut cx.answers.certificates;
+pub(super) fn proceed(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    let state = &mut answers.certificates;
     match state.view {
-        View::Origins => choose(cx, origins::selected(&cx.answers.certificates)),
-        View::Folder => use_folder(cx),
+        View::Origins => choose(cx, answers, origins::selected(&answers.certificates)),
+        View::Folder => use_folder(cx, answers),
         View::Found if state.on_nodes.is_searching() => Vec::new(),
         View::Found if state.on_nodes.offer().is_some_and(Offer::is_usable) => {
             state.origin = Some(Origin::Nodes);
@@ -77,13 +80,13 @@ pub(super) fn proceed(cx: &mut Context) -> Vec<Effect> {
         }
         View::Found => {
             let named = state.on_nodes.named.clone();
-            on_nodes::start(cx, named)
+            on_nodes::start(cx, answers, named)
         }
     }
 }
 
-fn use_folder(cx: &mut Context) -> Vec<Effect> {
-    let state = &mut cx.answers.certificates;
+fn use_folder(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    let state = &mut answers.certificates;
     match &state.folder {
         Folder::Unset => {
             state.folder_field.error =
@@ -91,7 +94,7 @@ fn use_folder(cx: &mut Context) -> Vec<Effect> {
         }
         Folder::Reading(_) => {}
         Folder::Failed(_, error) => state.folder_field.error = Some(error.to_string()),
-        Folder::Read(..) => match certificates::source(cx) {
+        Folder::Read(..) => match certificates::source(answers) {
             Ok(_) => return vec![Effect::Open(Destination::Next)],
             Err(message) => cx.notice = Some(message),
         },
@@ -101,9 +104,9 @@ fn use_folder(cx: &mut Context) -> Vec<Effect> {
 
 /// Requests certificates for the members without a valid one. If all have one, requests new ones
 /// for all.
-pub(super) fn request(cx: &mut Context) -> Vec<Effect> {
+pub(super) fn request(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
     let columns =
-        folder_contents(cx).map(|contents| contents.columns.as_slice()).unwrap_or_default();
+        folder_contents(answers).map(|contents| contents.columns.as_slice()).unwrap_or_default();
     let lacking: Vec<_> = columns.iter().filter(|column| !column.serves()).collect();
     let members: Vec<_> = lacking.iter().map(|column| column.member.clone()).collect();
     let problems = lacking
@@ -113,9 +116,9 @@ pub(super) fn request(cx: &mut Context) -> Vec<Effect> {
         .map(|row| row.says.clone())
         .collect();
 
-    match etcd::cluster(cx) {
+    match etcd::cluster(answers) {
         Ok(cluster) => {
-            let folder = cx.answers.etcd.folder().to_owned();
+            let folder = answers.etcd.folder().to_owned();
             vec![Effect::Job(Job::WriteCsrs {
                 cluster: Box::new(cluster),
                 folder,

@@ -15,7 +15,10 @@ use crate::{
             text::{self, cells},
             theme::Theme,
         },
-        wizard::answers::certificates::{CHECKS, Folder, count_problems},
+        wizard::{
+            Answers,
+            answers::certificates::{CHECKS, Folder, count_problems},
+        },
     },
 };
 
@@ -122,9 +125,9 @@ fn file_problems(contents: &FolderContents) -> impl Iterator<Item = String> {
 }
 
 /// What etcd needs. *Details* adds every problem, and what each certificate contains.
-pub(super) fn details(cx: &Context) -> Vec<String> {
+pub(super) fn details(cx: &Context, answers: &Answers) -> Vec<String> {
     let mut lines = Vec::new();
-    if let Folder::Read(request, contents) = &cx.answers.certificates.folder
+    if let Folder::Read(request, contents) = &answers.certificates.folder
         && cx.overlay == Some(Overlay::Why)
     {
         lines.extend(file_problems(contents).chain(csr_keys_note(contents)));

@@ -12,8 +12,9 @@ use crate::{
         kit::{
             key_hint::KeyHint, keymap::Command, panel::Panel, row_writer::RowWriter, theme::Theme,
         },
-        wizard::answers::certificates::{
-            CHECKS, Folder, count_problems, folder_contents, on_nodes,
+        wizard::{
+            Answers,
+            answers::certificates::{CHECKS, Folder, count_problems, folder_contents, on_nodes},
         },
     },
 };
@@ -28,8 +29,8 @@ pub(super) fn controls() -> Controls<Item> {
         .help()
 }
 
-pub(super) fn key_hints(cx: &Context, focused: Option<Item>) -> Vec<KeyHint> {
-    let is_read = folder_contents(cx).is_some();
+pub(super) fn key_hints(answers: &Answers, focused: Option<Item>) -> Vec<KeyHint> {
+    let is_read = folder_contents(answers).is_some();
     let enter = match focused {
         Some(Item::Details) => "details",
         Some(Item::Reload) => "read again",
@@ -45,8 +46,8 @@ pub(super) fn key_hints(cx: &Context, focused: Option<Item>) -> Vec<KeyHint> {
     ]
 }
 
-pub(super) fn status_line(cx: &Context, focused: Option<Item>) -> String {
-    let hint = match (focused, folder_contents(cx)) {
+pub(super) fn status_line(answers: &Answers, focused: Option<Item>) -> String {
+    let hint = match (focused, folder_contents(answers)) {
         (Some(Item::Details), _) => "What each certificate contains, and what etcd needs.",
         (Some(Item::Reload), _) => "Checks the folder again, after you have replaced files.",
         (Some(Item::Request), _) => "Saves keys, signing requests, and an email to the CA team.",
@@ -59,24 +60,26 @@ pub(super) fn status_line(cx: &Context, focused: Option<Item>) -> String {
 pub(super) fn draw(
     form: &FormView<'_, Item>,
     cx: &Context,
+    answers: &Answers,
     theme: &Theme,
     writer: &mut RowWriter<'_>,
 ) {
-    let rows = Panel::measure(writer, |writer| draw_content(form, cx, theme, writer));
-    let counts = folder_contents(cx).map(describe_counts).unwrap_or_default();
+    let rows = Panel::measure(writer, |writer| draw_content(form, cx, answers, theme, writer));
+    let counts = folder_contents(answers).map(describe_counts).unwrap_or_default();
     let panel = Panel::new("Certificates").summary(counts).active(form.is_active());
     let mut writer = panel.around(theme, writer, rows);
-    draw_content(form, cx, theme, &mut writer);
+    draw_content(form, cx, answers, theme, &mut writer);
     writer.overflow_hint(theme.more("Details"));
 }
 
 fn draw_content(
     form: &FormView<'_, Item>,
     cx: &Context,
+    answers: &Answers,
     theme: &Theme,
     writer: &mut RowWriter<'_>,
 ) {
-    let state = &cx.answers.certificates;
+    let state = &answers.certificates;
     form.field(writer, &Item::Folder, "Folder", &state.folder_field);
     if let Some(folder) = &state.requests {
         let message = format!(
@@ -94,7 +97,7 @@ fn draw_content(
         Folder::Unset => {}
         Folder::Reading(_) => writer.message(theme.running(), "reading every file"),
         Folder::Failed(..) => {
-            if let Some(sentence) = on_nodes::describe_empty_search(cx) {
+            if let Some(sentence) = on_nodes::describe_empty_search(answers) {
                 writer.wrapped("  ", "  ", &sentence, theme.dim);
             }
         }

@@ -2,8 +2,11 @@
 
 use super::Item;
 use crate::ui::screen::{
-    frame::{Context, Question, form::controls::Controls},
-    wizard::answers::certificates::{Origin, State, on_nodes},
+    frame::{Question, form::controls::Controls},
+    wizard::{
+        Answers,
+        answers::certificates::{Origin, State, on_nodes},
+    },
 };
 
 const ENTRIES: [(Origin, &str, &str); 4] = [
@@ -32,14 +35,14 @@ pub(super) fn controls(state: &State) -> Controls<Item> {
     controls.initial(selected).entering_at(selected).button(Item::Continue, "Continue")
 }
 
-pub(super) fn question(cx: &Context) -> Question {
-    let search = &cx.answers.certificates.on_nodes;
+pub(super) fn question(answers: &Answers) -> Question {
+    let search = &answers.certificates.on_nodes;
     let detail = if search.is_searching() {
         "Looking for certificates on the machines.".to_owned()
     } else if let Some(offer) = search.offer() {
         format!("The machines have some in {}.", offer.folder)
     } else {
-        on_nodes::describe_empty_search(cx).unwrap_or_default()
+        on_nodes::describe_empty_search(answers).unwrap_or_default()
     };
     Question::new("Where do the members' certificates come from?").detail(detail)
 }

@@ -5,14 +5,17 @@ use crate::{
     ui::screen::{
         frame::{Context, cluster_file},
         kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
-        wizard::answers::{clients, etcd},
+        wizard::{
+            Answers,
+            answers::{clients, etcd},
+        },
     },
 };
 
-pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+pub(crate) fn draw(cx: &Context, answers: &Answers, theme: &Theme, mut writer: RowWriter<'_>) {
     let panel = Panel::new("cluster.toml").subtitle("from your answers").active(true);
     let mut writer = panel.fill(theme, &mut writer, 0);
-    let file = match to_toml(cx) {
+    let file = match to_toml(answers) {
         Ok(file) => file,
         Err(message) => return writer.message(theme.error(), &message),
     };
@@ -25,11 +28,11 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     writer.overflow_hint(theme.more("PgDn"));
 }
 
-fn to_toml(cx: &Context) -> Result<String, String> {
-    let cluster = etcd::cluster(cx)?;
-    let settings = etcd::section(cx, &cluster)?;
-    let used_for = etcd::purpose::current(&cx.answers.etcd);
-    let is_lab = etcd::purpose::is_lab(&cx.answers.etcd);
-    let firewall = clients::policy(cx).ok().flatten();
+fn to_toml(answers: &Answers) -> Result<String, String> {
+    let cluster = etcd::cluster(answers)?;
+    let settings = etcd::section(answers, &cluster)?;
+    let used_for = etcd::purpose::current(&answers.etcd);
+    let is_lab = etcd::purpose::is_lab(&answers.etcd);
+    let firewall = clients::policy(answers).ok().flatten();
     Ok(Spec { firewall, used_for, is_lab, ..Spec::new(cluster, settings) }.to_toml())
 }

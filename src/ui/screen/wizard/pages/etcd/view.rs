@@ -13,7 +13,10 @@ use crate::{
             text,
             theme::Theme,
         },
-        wizard::answers::etcd::{self, Purpose, Setting, SurveyState, purpose, version},
+        wizard::{
+            Answers,
+            answers::etcd::{self, Purpose, Setting, SurveyState, purpose, version},
+        },
     },
 };
 
@@ -22,14 +25,19 @@ const COLUMN_GAP: usize = 3;
 const MAX_NAME_WIDTH: usize = 16;
 
 /// A low window leaves out the machines first, and then the settings.
-pub(super) fn draw_result(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let mut problems = Vec::from_iter(Setting::first_error(cx).map(|(_, message)| message));
-    problems.extend(etcd::warnings(cx));
+pub(super) fn draw_result(
+    cx: &Context,
+    answers: &Answers,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
+    let mut problems = Vec::from_iter(Setting::first_error(answers).map(|(_, message)| message));
+    problems.extend(etcd::warnings(answers));
     let width = writer.width();
     let problem_lines = |rows| warnings::lines(&problems, "", theme, (width, rows));
     let frame_and_problems = usize::from(FRAME_ROWS) + problem_lines(usize::MAX).len();
 
-    let settings = setting_lines(cx, theme, width.saturating_sub(LABEL_WIDTH + 4));
+    let settings = setting_lines(cx, answers, theme, width.saturating_sub(LABEL_WIDTH + 4));
     if settings.len() + usize::from(!problems.is_empty()) < writer.rows_left() {
         let is_tight = settings.len() + frame_and_problems > writer.rows_left();
         Panel::new("Settings")
@@ -38,15 +46,20 @@ pub(super) fn draw_result(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_
             .lines(settings);
     }
 
-    let machines = machine_lines(cx, theme);
+    let machines = machine_lines(cx, answers, theme);
     if machines.len() + frame_and_problems <= writer.rows_left() {
         Panel::new("Machines").around(theme, writer, machines.len()).lines(machines);
     }
     writer.lines(problem_lines(writer.rows_left()));
 }
 
-fn setting_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    let state = &cx.answers.etcd;
+fn setting_lines(
+    cx: &Context,
+    answers: &Answers,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let state = &answers.etcd;
     let row = |label: &str, value: &str, remark: &str| {
         let remark = text::fit(remark, width.saturating_sub(text::width(value)));
         theme.labeled(label, LABEL_WIDTH, vec![value.to_owned().into(), theme.muted(remark)])
@@ -54,11 +67,11 @@ fn setting_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>
 
     let mut lines =
         vec![row("name", state.text(Setting::Name), &format!(", saved in {}", state.folder()))];
-    if !state.field(Setting::Token).is_suggestion() && cx.replay.is_none() {
+    if !state.field(Setting::Token).is_suggestion() && !cx.is_replay() {
         lines.push(row("token", state.text(Setting::Token), ""));
     }
 
-    let (version, origin) = describe_version(cx);
+    let (version, origin) = describe_version(answers);
     let history = match purpose::compacting_application(state) {
         Some(application) => format!("compacted by {application}"),
         None if purpose::is_lab(state) => "never compacted".to_owned(),
@@ -78,11 +91,11 @@ fn setting_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>
 }
 
 /// The version, and a remark on where it comes from.
-fn describe_version(cx: &Context) -> (String, String) {
+fn describe_version(answers: &Answers) -> (String, String) {
     const PACKAGE: &str = "the distribution's package";
-    let state = &cx.answers.etcd;
+    let state = &answers.etcd;
     if version::release(state) == Ok(None) {
-        return match etcd::package_version(cx) {
+        return match etcd::package_version(answers) {
             Some(version) => (version.to_string(), format!(", {PACKAGE}")),
             None => (PACKAGE.to_owned(), String::new()),
         };
@@ -95,11 +108,11 @@ fn describe_version(cx: &Context) -> (String, String) {
     (state.text(Setting::Version).to_owned(), format!(", from {origin}"))
 }
 
-fn machine_lines(cx: &Context, theme: &Theme) -> Vec<Line<'static>> {
-    let machines = etcd::machines(cx);
+fn machine_lines(cx: &Context, answers: &Answers, theme: &Theme) -> Vec<Line<'static>> {
+    let machines = etcd::machines(cx, answers);
     let titles = ["NAME", "ADDRESS", "SYSTEM", "FREE", "ETCD"];
     let mut rows = vec![Vec::from(titles.map(|title| theme.muted(title)))];
-    for (machine, (_, address)) in machines.iter().zip(cx.answers.nodes.valid_members()) {
+    for (machine, (_, address)) in machines.iter().zip(answers.nodes.valid_members()) {
         let all = machines.iter().map(|machine| machine.name.as_str());
         let name = names::fit(machine.name.as_str(), all, MAX_NAME_WIDTH);
         let mut row = vec![Span::raw(name), theme.muted(address.to_string())];
@@ -129,14 +142,14 @@ fn align(rows: &[Vec<Span<'static>>]) -> Vec<Line<'static>> {
     rows.iter().map(|row| row.iter().enumerate().flat_map(padded).collect()).collect()
 }
 
-pub(super) fn draw_why(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+pub(super) fn draw_why(cx: &Context, answers: &Answers, theme: &Theme, writer: &mut RowWriter<'_>) {
     if cx.overlay == Some(Overlay::Why) {
-        for warning in etcd::warnings(cx) {
+        for warning in etcd::warnings(answers) {
             writer.message(theme.warning(), &warning);
             writer.blank();
         }
     }
-    let paragraphs = explain(cx.answers.etcd.purpose());
+    let paragraphs = explain(answers.etcd.purpose());
     let blocks: Vec<_> = paragraphs.iter().map(|text| Block::Text(text)).collect();
     prose::write(writer, theme, &blocks);
 }

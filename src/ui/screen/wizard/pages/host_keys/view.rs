@@ -12,6 +12,7 @@ use crate::{
         frame::Context,
         kit::{row_writer::RowWriter, theme::Theme},
         wizard::{
+            Answers,
             answers::{
                 access::{Row, keys, pasted_keys::parse_key_type, rows},
                 nodes::LoginResult,
@@ -21,8 +22,8 @@ use crate::{
     },
 };
 
-pub(super) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let machines = rows(cx);
+pub(super) fn draw(cx: &Context, answers: &Answers, theme: &Theme, mut writer: RowWriter<'_>) {
+    let machines = rows(answers);
     let width = machine_table::status_width(machines.iter().map(|row| row.name.as_str()), &writer);
     let table: Vec<_> = machines.iter().map(|row| key_row(cx, row, width, theme)).collect();
     machine_table::draw("Host keys", &table, theme, &mut writer);
@@ -37,7 +38,7 @@ pub(super) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         writer.blank();
     }
 
-    let untrusted = keys::untrusted(cx);
+    let untrusted = keys::untrusted(answers);
     if untrusted.iter().any(|key| matches!(key.presented.status, HostKeyStatus::Changed { .. })) {
         writer.paragraph("The machine was reinstalled, or someone is intercepting the connection.");
         writer.paragraph("If you know why, remove the old key, and check again.");
@@ -94,8 +95,8 @@ fn fingerprint_row<'a>(
 }
 
 /// Sidebar text on verifying host keys, with a command for each type that the machines have shown.
-pub(super) fn key_help(cx: &Context) -> Vec<String> {
-    let rows = rows(cx);
+pub(super) fn key_help(answers: &Answers) -> Vec<String> {
+    let rows = rows(answers);
     let types = rows.iter().filter_map(|row| Some(row.key?.presented.key_type.as_str()));
     let mut commands: BTreeSet<_> = types.map(fingerprint_command).collect();
     if commands.is_empty() {

@@ -8,7 +8,7 @@ use crate::{
     logic::findings::Diagnosis,
     ui::screen::{
         frame::{Context, Effect, Exit, JobError, PageId},
-        wizard::menu_item::MenuItem,
+        wizard::{Answers, menu_item::MenuItem},
     },
 };
 
@@ -38,8 +38,8 @@ pub enum ImportReport {
 }
 
 /// Closes the screen, so that the caller checks the cluster. From there, Esc leads to Welcome.
-pub(crate) fn open_cluster(cx: &mut Context, file: PathBuf) -> Vec<Effect> {
-    cx.menu_choice = Some(MenuItem::Imported(file));
+pub(crate) fn open_cluster(cx: &mut Context, answers: &mut Answers, file: PathBuf) -> Vec<Effect> {
+    answers.menu_choice = Some(MenuItem::Imported(file));
     cx.page = PageId::Welcome;
     vec![Effect::Exit(Exit::MenuChoice)]
 }

@@ -4,6 +4,7 @@ use super::{Control, Import, Stage};
 use crate::ui::screen::{
     frame::{Context, Form, Overlay, form::view::FormView, sidebar},
     kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
+    wizard::Answers,
 };
 
 /// Each kind of cluster, and what quorate can do with it.
@@ -14,9 +15,15 @@ const SUPPORT: [(&str, &str); 4] = [
     ("a separate CA for peers", "status and backups"),
 ];
 
-pub(super) fn draw(page: &Import, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let form = FormView::new(page, cx, theme);
-    if page.selected_entry(cx).is_some() {
+pub(super) fn draw(
+    page: &Import,
+    cx: &Context,
+    answers: &Answers,
+    theme: &Theme,
+    mut writer: RowWriter<'_>,
+) {
+    let form = FormView::new(page, cx, answers, theme);
+    if page.selected_entry(cx, answers).is_some() {
         form.list_panel(&mut writer, "Keys");
     }
 
@@ -47,9 +54,15 @@ pub(super) fn draw(page: &Import, cx: &Context, theme: &Theme, mut writer: RowWr
     write(&mut panel.around(theme, &mut writer, rows));
 }
 
-pub(super) fn draw_why(page: &Import, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+pub(super) fn draw_why(
+    page: &Import,
+    cx: &Context,
+    answers: &Answers,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
     let reason = match &page.stage {
-        Stage::Asking if page.focused(cx) == Some(Control::Folder) => {
+        Stage::Asking if page.focused(cx, answers) == Some(Control::Folder) => {
             "The folder gets cluster.toml, cluster.lock and the certificates. Its name becomes the \
              cluster's."
         }

@@ -16,7 +16,10 @@ use crate::{
             text,
             theme::Theme,
         },
-        wizard::answers::nodes::{LoginResult, LoginStage, Row, RowId},
+        wizard::{
+            Answers,
+            answers::nodes::{LoginResult, LoginStage, Row, RowId},
+        },
     },
 };
 
@@ -31,6 +34,7 @@ const MIN_NOTE_LINES: usize = 2;
 
 struct Table<'a> {
     cx: &'a Context,
+    answers: &'a Answers,
     theme: &'a Theme,
     form: FormView<'a, Id>,
     selected: Option<RowId>,
@@ -39,16 +43,23 @@ struct Table<'a> {
     error: Option<(RowId, String)>,
 }
 
-pub(super) fn draw(page: &Nodes, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let state = &cx.answers.nodes;
-    let selected = page.selected(cx).map(|(row, _)| row);
+pub(super) fn draw(
+    page: &Nodes,
+    cx: &Context,
+    answers: &Answers,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
+    let state = &answers.nodes;
+    let selected = page.selected(cx, answers).map(|(row, _)| row);
     let table = Table {
         cx,
+        answers,
         theme,
-        form: FormView::new(page, cx, theme),
+        form: FormView::new(page, cx, answers, theme),
         selected: selected.map(|row| row.id),
-        columns: columns(cx, writer.width().saturating_sub(FRAME_COLUMNS.into())),
-        error: shown_error(cx, selected),
+        columns: columns(answers, writer.width().saturating_sub(FRAME_COLUMNS.into())),
+        error: shown_error(answers, selected),
     };
     let notes: Vec<_> =
         state.notes.iter().flat_map(|note| text::wrap(note, writer.width(), "", "  ")).collect();
@@ -65,13 +76,13 @@ pub(super) fn draw(page: &Nodes, cx: &Context, theme: &Theme, writer: &mut RowWr
     }
     let shown = rows.get(shown).unwrap_or_default();
     let height = Panel::measure(writer, |writer| table.draw_rows(shown, writer));
-    let panel = panel.summary(Span::styled(summary(cx), theme.plain));
+    let panel = panel.summary(Span::styled(summary(answers), theme.plain));
     table.draw_rows(shown, &mut panel.around(theme, writer, height));
     draw_notes(notes, writer);
 }
 
-fn summary(cx: &Context) -> String {
-    let total = cx.answers.nodes.filled_rows().count();
+fn summary(answers: &Answers) -> String {
+    let total = answers.nodes.filled_rows().count();
     match fault_tolerance(total) {
         _ if total == 0 => String::new(),
         0 => format!("{}, none can fail", count(total, "member")),
@@ -88,8 +99,8 @@ fn draw_notes(mut lines: Vec<String>, writer: &mut RowWriter<'_>) {
 }
 
 /// The error of the selected row, or else the first mistake, or else the first failed connection.
-fn shown_error(cx: &Context, selected: Option<&Row>) -> Option<(RowId, String)> {
-    let state = &cx.answers.nodes;
+fn shown_error(answers: &Answers, selected: Option<&Row>) -> Option<(RowId, String)> {
+    let state = &answers.nodes;
     let mistake = |row: &Row| Some((row.id, state.problem(row)?.message));
     let failure = |row: &Row| Some((row.id, format!("{}.", state.connect_error(row)?)));
     let rows = || state.rows().iter().filter(|row| !row.is_edited());
@@ -101,10 +112,10 @@ fn shown_error(cx: &Context, selected: Option<&Row>) -> Option<(RowId, String)> 
 }
 
 /// A long line gives way to the status.
-fn columns(cx: &Context, width: usize) -> [(Part, usize); 3] {
-    let rows = cx.answers.nodes.filled_rows();
+fn columns(answers: &Answers, width: usize) -> [(Part, usize); 3] {
+    let rows = answers.nodes.filled_rows();
     let needed = |part, heading: &str| {
-        let widths = rows.clone().map(|row| text::width(shown_field(cx, row, part).text()));
+        let widths = rows.clone().map(|row| text::width(shown_field(answers, row, part).text()));
         (widths.fold(heading.len(), usize::max) + GAP).min(width / 4 + 1)
     };
     let (name, address) = (needed(Part::Name, "NAME"), needed(Part::Address, "ADDRESS"));
@@ -119,12 +130,12 @@ fn columns(cx: &Context, width: usize) -> [(Part, usize); 3] {
 }
 
 /// A field without the focus: the user's text, or else what is known now.
-fn shown_field(cx: &Context, row: &Row, part: Part) -> Field {
+fn shown_field(answers: &Answers, row: &Row, part: Part) -> Field {
     let field = row.field(part);
     if part == Part::Line || !(field.is_empty() || field.is_suggestion()) {
         return field.clone();
     }
-    Field::suggested(cx.answers.nodes.default_text(row, part).as_deref().unwrap_or("·"))
+    Field::suggested(answers.nodes.default_text(row, part).as_deref().unwrap_or("·"))
 }
 
 impl Table<'_> {
@@ -150,14 +161,17 @@ impl Table<'_> {
     /// The field with the focus takes the rest of the row, if it needs more than its column.
     fn draw_row(&self, row: &Row, writer: &mut RowWriter<'_>) {
         let mut line = Line::from(self.theme.pointer(self.selected == Some(row.id)).0);
-        let is_new = row.id == self.cx.answers.nodes.last_row();
+        let is_new = row.id == self.answers.nodes.last_row();
         self.form.target(writer.next_row(), &Id::Field(row.id, Part::Line));
 
         for (part, width) in self.columns {
             let id = Id::Field(row.id, part);
             let has_focus = self.form.has_focus(&id);
-            let field =
-                if has_focus { row.field(part).clone() } else { shown_field(self.cx, row, part) };
+            let field = if has_focus {
+                row.field(part).clone()
+            } else {
+                shown_field(self.answers, row, part)
+            };
             let takes_rest = is_new || (has_focus && text::width(&field.display()) + 2 > width);
             let width =
                 if takes_rest { writer.width().saturating_sub(line.width()) } else { width };
@@ -187,10 +201,10 @@ impl Table<'_> {
 
     /// What the next pages will ask for is no error.
     fn status(&self, row: &Row) -> [Span<'static>; 2] {
-        let Self { cx, theme, .. } = self;
+        let Self { cx, answers, theme, .. } = self;
         let open = |text: &str| [theme.muted("·"), theme.muted(text)];
         let wrong = |text: &'static str| [theme.error(), text.into()];
-        if let Some(problem) = cx.answers.nodes.problem(row) {
+        if let Some(problem) = answers.nodes.problem(row) {
             return wrong(match problem.part {
                 Part::Line => "check this line",
                 Part::Name => "check the name",
@@ -201,7 +215,7 @@ impl Table<'_> {
             return open(if row.is_blank() { "left out" } else { "looking it up" });
         };
 
-        match cx.answers.nodes.logins.get(&address) {
+        match answers.nodes.logins.get(&address) {
             None => open("not tried yet"),
             Some(LoginResult::Pending) => open("connecting"),
             Some(LoginResult::LoggedIn { facts, .. }) => {

@@ -4,14 +4,14 @@ use itertools::Itertools;
 
 use crate::{
     event::words::count,
-    ui::screen::{
-        frame::Context,
-        wizard::answers::nodes::{LoginResult, LoginStage, Row, State, describe_tolerance},
+    ui::screen::wizard::{
+        Answers,
+        answers::nodes::{LoginResult, LoginStage, Row, State, describe_tolerance},
     },
 };
 
-pub(super) fn lines(cx: &Context, row: Option<&Row>) -> Vec<String> {
-    let state = &cx.answers.nodes;
+pub(super) fn lines(answers: &Answers, row: Option<&Row>) -> Vec<String> {
+    let state = &answers.nodes;
     let mut lines =
         row.and_then(|row| about_machine(state, row)).unwrap_or_else(|| about_list(state));
     if !state.notes.is_empty() {

@@ -24,7 +24,7 @@ use crate::{
             theme::Theme,
         },
         run::command_line::practice_command,
-        wizard::{menu_item::MenuItem, order as wizard},
+        wizard::{Answers, menu_item::MenuItem, order as wizard},
     },
 };
 
@@ -35,21 +35,27 @@ const DETAIL_ROWS: usize = 7;
 /// Where the message of a check begins, in cells.
 const CHECK_INDENT: usize = 15;
 
-pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+pub(crate) fn draw(
+    page: &Welcome,
+    cx: &Context,
+    answers: &Answers,
+    theme: &Theme,
+    mut writer: RowWriter<'_>,
+) {
     let choices = page.choices(cx);
     let fixed_items = choices.iter().take_while(|(item, _)| is_fixed_item(item)).count();
     if writer.rows_left() >= logo::ROWS + fixed_items + DETAIL_ROWS + 4 {
-        draw_banner(cx, theme, &mut writer, choices.len() == fixed_items);
+        draw_banner(page, cx, theme, &mut writer, choices.len() == fixed_items);
     }
 
     let (start, clusters) = choices.split_at(fixed_items);
-    let panel =
-        Panel::new("Start").active(page.selected(cx).is_some_and(|item| is_fixed_item(&item)));
-    draw_rows(page, cx, theme, &mut panel.around(theme, &mut writer, fixed_items), start);
+    let panel = Panel::new("Start")
+        .active(page.selected(cx, answers).is_some_and(|item| is_fixed_item(&item)));
+    draw_rows(page, cx, answers, theme, &mut panel.around(theme, &mut writer, fixed_items), start);
 
     // Failed checks and their remedies get all the rows that are left.
-    if page.blocking_check().is_none() || page.selected(cx) != Some(MenuItem::Practice) {
-        draw_clusters(page, cx, theme, &mut writer, clusters);
+    if page.blocking_check().is_none() || page.selected(cx, answers) != Some(MenuItem::Practice) {
+        draw_clusters(page, cx, answers, theme, &mut writer, clusters);
     }
 
     // The height does not depend on the choice, so that the frame stays in place.
@@ -58,12 +64,18 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
     // rows.
     let detail_rows = check_rows + ALWAYS_SHOWN.len() + 1 + usize::from(FRAME_ROWS);
     let (area, buf) = writer.take(detail_rows.max(DETAIL_ROWS + 1));
-    draw_details(page, cx, theme, RowWriter::new(area, buf));
+    draw_details(page, cx, answers, theme, RowWriter::new(area, buf));
 }
 
 /// What the selected choice needs or does.
-fn draw_details(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let (title, help): (_, &[&str]) = match page.selected(cx) {
+fn draw_details(
+    page: &Welcome,
+    cx: &Context,
+    answers: &Answers,
+    theme: &Theme,
+    mut writer: RowWriter<'_>,
+) {
+    let (title, help): (_, &[&str]) = match page.selected(cx, answers) {
         Some(MenuItem::OwnServers | MenuItem::NewCluster(_)) => {
             ("What you need", &OWN_SERVERS_HELP)
         }
@@ -71,7 +83,7 @@ fn draw_details(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWrit
         Some(MenuItem::Watch) => ("What you need", &WATCH_HELP),
         Some(MenuItem::ResumeDraft) => ("Where you left off", &RESUME_HELP),
         Some(MenuItem::KnownCluster(_) | MenuItem::Forget(_)) => {
-            return draw_cluster_details(page, cx, theme, &mut writer);
+            return draw_cluster_details(page, cx, answers, theme, &mut writer);
         }
         Some(MenuItem::Practice) | None => {
             let panel = Panel::new("Practice on this computer: what you need");
@@ -85,7 +97,13 @@ fn draw_details(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWrit
 }
 
 /// Draws the logo and the tagline. The logo is left out in ASCII mode, and below 80 columns.
-fn draw_banner(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, has_room: bool) {
+fn draw_banner(
+    page: &Welcome,
+    cx: &Context,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+    has_room: bool,
+) {
     let has_logo = !cx.appearance.ascii && writer.width() >= 80;
     writer.take(has_room.into());
     let (area, buf) = writer.take(logo::ROWS);
@@ -94,7 +112,7 @@ fn draw_banner(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, has_room
     logo::draw(theme, RowWriter::new(left, buf));
 
     let mut tagline = RowWriter::new(right, buf);
-    let count = cx.machine_count();
+    let count = page.machine_count();
     let machines = capitalize(&number(count));
     let losses = number(fault_tolerance(count));
     let text = format!(
@@ -113,6 +131,7 @@ fn is_fixed_item(choice: &MenuItem) -> bool {
 fn draw_clusters(
     page: &Welcome,
     cx: &Context,
+    answers: &Answers,
     theme: &Theme,
     writer: &mut RowWriter<'_>,
     choices: &[(MenuItem, String)],
@@ -122,7 +141,7 @@ fn draw_clusters(
         return;
     }
 
-    let selected = page.selected(cx);
+    let selected = page.selected(cx, answers);
     let selected = choices.iter().position(|(item, _)| Some(item) == selected.as_ref());
     let below = DETAIL_ROWS + usize::from(FRAME_ROWS);
     let visible = writer.visible(rest, selected.unwrap_or_default(), below);
@@ -135,26 +154,26 @@ fn draw_clusters(
 
     let panel = Panel::new("Your clusters").summary(more).active(selected.is_some());
     let mut writer = panel.around(theme, writer, visible.len());
-    draw_rows(page, cx, theme, &mut writer, choices.get(visible).unwrap_or_default());
+    draw_rows(page, cx, answers, theme, &mut writer, choices.get(visible).unwrap_or_default());
 }
 
 fn draw_rows(
     page: &Welcome,
     cx: &Context,
+    answers: &Answers,
     theme: &Theme,
     writer: &mut RowWriter<'_>,
     choices: &[(MenuItem, String)],
 ) {
-    let form = FormView::new(page, cx, theme);
+    let form = FormView::new(page, cx, answers, theme);
     for choice @ (item, _) in choices {
         form.target(writer.next_row(), item);
-        writer.line(menu_line(page, cx, choice, form.has_focus(item), writer.width(), theme));
+        writer.line(menu_line(page, choice, form.has_focus(item), writer.width(), theme));
     }
 }
 
 fn menu_line(
     page: &Welcome,
-    cx: &Context,
     (choice, title): &(MenuItem, String),
     selected: bool,
     width: usize,
@@ -163,7 +182,7 @@ fn menu_line(
     let (pointer, style) = theme.pointer(selected);
     let mut line = Line::from(pointer);
 
-    let machines = format!("{} disposable Debian machines", number(cx.machine_count()));
+    let machines = format!("{} disposable Debian machines", number(page.machine_count()));
     let (text, duration) = match choice {
         MenuItem::Practice if page.has_machines() => ("continue where you left off", ""),
         MenuItem::Practice => (machines.as_str(), "~2 min"),
@@ -292,8 +311,14 @@ fn draw_check(
     writer.wrapped(&indent, &indent, message, theme.plain);
 }
 
-fn draw_cluster_details(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let Some(known) = page.selected_cluster(cx) else { return };
+fn draw_cluster_details(
+    page: &Welcome,
+    cx: &Context,
+    answers: &Answers,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
+    let Some(known) = page.selected_cluster(cx, answers) else { return };
     let is_deleted = known.folder == Folder::Deleted;
     let verb = if is_deleted { "Forget" } else { "Open" };
     let mut writer = Panel::new(format!("{verb} {}", known.name)).fill(theme, writer, 0);

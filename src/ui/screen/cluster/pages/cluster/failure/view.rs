@@ -9,7 +9,7 @@ use crate::{
     logic::findings::{FindingId, Fix},
     ui::screen::{
         cluster::{
-            fixes, live,
+            Live, fixes, live,
             pages::cluster::{Cluster, headline as cluster_headline},
             widgets::cluster_overview,
         },
@@ -49,24 +49,32 @@ pub(crate) fn headline_lines(
     cluster_headline::wrap(theme, symbol, [&message, ""], width)
 }
 
-pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    if live::awaits_first_poll(cx) {
+pub(crate) fn draw(
+    page: &Cluster,
+    cx: &Context,
+    live: &Live,
+    theme: &Theme,
+    mut writer: RowWriter<'_>,
+) {
+    if live::awaits_first_poll(cx, live) {
         return writer.line("   Asking the members for their current state.");
     }
 
-    let entries = if theme.has_keys { page.controls(cx).outline.entries().count() } else { 0 };
+    let entries =
+        if theme.has_keys { page.controls(cx, live).outline.entries().count() } else { 0 };
     let list_rows = if entries == 0 { 0 } else { entries + usize::from(FRAME_ROWS) };
     let max_rows = writer.rows_left().saturating_sub(list_rows + usize::from(FRAME_ROWS));
-    draw_problem(&page.failure, cx, theme, max_rows, &mut writer);
+    draw_problem(&page.failure, cx, live, theme, max_rows, &mut writer);
     if entries > 0 {
-        FormView::new(page, cx, theme).list_panel(&mut writer, "What to do");
+        FormView::new(page, cx, live, theme).list_panel(&mut writer, "What to do");
     }
-    cluster_overview::draw(cx, theme, &mut writer);
+    cluster_overview::draw(cx, live, theme, &mut writer);
 }
 
 fn draw_problem(
     page: &FailurePanel,
     cx: &Context,
+    live: &Live,
     theme: &Theme,
     max_rows: usize,
     writer: &mut RowWriter<'_>,
@@ -75,7 +83,7 @@ fn draw_problem(
     let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
 
     let mut rows = Vec::new();
-    if has_cluster_headline(cx) {
+    if has_cluster_headline(cx, live) {
         let message =
             problem.as_ref().map_or_else(|| headline(cx), |problem| problem.message.clone());
         rows.extend(unlabeled(&message, width));
@@ -245,10 +253,11 @@ pub(super) fn describe_action(
     page: &FailurePanel,
     action: FailureAction,
     cx: &Context,
+    live: &Live,
 ) -> (String, Option<String>) {
     let entry = |title: &str, description: &str| (title.to_owned(), Some(description.to_owned()));
     match action {
-        FailureAction::Fix(kind) => fixes::find(cx, kind)
+        FailureAction::Fix(kind) => fixes::find(cx, live, kind)
             .map(|offer| entry(&offer.title(cx), offer.note()))
             .unwrap_or_default(),
         FailureAction::Commands => entry("Show the commands", "to repair it by hand"),

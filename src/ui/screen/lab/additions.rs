@@ -1,0 +1,109 @@
+//! What the lab adds to the pages of other folders: through the context, and on top of a page.
+
+use std::sync::Arc;
+
+use super::{LabState, exercise::help, menu, predictions, repair_shell, required_work};
+use crate::{
+    cluster::ClusterName,
+    event::RunEvent,
+    logic::record::{Detail, Entry},
+    runtime::engine::RunCommand,
+    ui::screen::{
+        frame::{
+            Context, Effect, PageId,
+            additions::{Additions, Disturbance, FaultStage, PlannedFault},
+        },
+        kit::{key_hint::KeyHint, keymap::Command},
+        run::{
+            self, Pacing,
+            pages::{
+                guided::{Guided, GuidedChoice},
+                review,
+            },
+        },
+    },
+};
+
+/// The values that other folders' pages read from the context.
+pub(crate) fn for_context(
+    cx: &Context,
+    pacing: &Pacing,
+    lab: &LabState,
+    pages: &run::pages::Pages,
+) -> Additions {
+    let mut additions = Additions {
+        entries: Some(menu::entries),
+        disturbance: disturbance(cx, lab),
+        has_repair_shell: lab.shell.is_some(),
+        repair_lesson: repair_shell::guided_repair(lab),
+        earlier: Arc::clone(&lab.earlier),
+        ..Additions::default()
+    };
+
+    if cx.page == PageId::Guided {
+        let step = pages.guided.step(cx);
+        additions.lesson_cover = predictions::awaits_answer(cx, lab, step).then_some(
+            "Predict first: press the number of your answer. The step is explained after that.",
+        );
+        additions.hold = predictions::is_required(cx, lab, step)
+            .then_some("Your course requires predictions. Press the number of your answer first.");
+        let choice = pages.guided.selected(cx, pacing);
+        additions.hint = choice.and_then(|choice| required_work::guided_hint(cx, step, &choice));
+    } else if cx.page == PageId::Review {
+        additions.hint = required_work::review_hint(cx, pages.review.selected(cx, pacing));
+        additions.confirms_run =
+            review::work_so_far(cx).is_some() && required_work::is_skipped_by_plan(cx);
+    }
+    additions
+}
+
+fn disturbance(cx: &Context, lab: &LabState) -> Option<Disturbance> {
+    if lab.is_set_aside_for_exam() {
+        return Some(Disturbance::SetAside);
+    }
+    let Some(attempt) = lab.fault() else { return lab.tutorial().map(|_| Disturbance::Tutorial) };
+
+    let stage = match attempt {
+        _ if attempt.is_setting_up() => FaultStage::BeingCaused,
+        _ if attempt.hides_cause() => FaultStage::Hidden,
+        _ => FaultStage::Revealed,
+    };
+    let is_secret = attempt.hides_cause() && attempt.record.id.is_surprise;
+    Some(Disturbance::Fault(PlannedFault {
+        nodes: attempt.record.nodes.clone(),
+        stage,
+        repair: attempt.exercise.repair().filter(|_| !is_secret),
+        is_guided: attempt.exercise.guided_repair().is_some(),
+        task: attempt.task(cx),
+        help: help::for_fault(cx, lab),
+        next_help: help::next_label(cx, lab),
+    }))
+}
+
+/// The line below the headline of a healthy cluster.
+pub(crate) fn note(cx: &Context, lab: &LabState) -> Option<String> {
+    let by_hand = || cx.lab_work().summary().map(|work| format!("Done by you: {work}."));
+    lab.last_result.clone().or_else(by_hand)
+}
+
+/// The key with which a student hides the commands of the Guided page, or shows them again.
+pub(crate) fn key_hint(cx: &Context, guided: &Guided) -> Option<KeyHint> {
+    let offers_work_by_hand =
+        || cx.is_lab() && guided.choices(cx).iter().any(GuidedChoice::is_by_hand);
+    let label = if cx.hides_commands() { "show commands" } else { "hide commands" };
+    (cx.page == PageId::Guided && (cx.hides_commands() || offers_work_by_hand()))
+        .then(|| KeyHint::new(&[Command::Hint], label))
+}
+
+pub(crate) fn toggle_commands(cx: &Context) -> Vec<Effect> {
+    let choice = Detail::CommandsChosen { are_hidden: !cx.hides_commands() };
+    vec![Effect::Send(RunCommand::Record(vec![Entry::new(RunEvent::Unknown, choice)]))]
+}
+
+/// The summary for the terminal, if the user has left during an exam or right after it.
+pub(crate) fn exam_summary(lab: &LabState, cluster: &ClusterName) -> Option<String> {
+    if lab.exam().is_some() {
+        return Some(format!("Your exam is not finished, so {cluster} stays set aside."));
+    }
+    lab.awaits_check.then(|| format!("The exam is over, and {cluster} is starting again."))
+}

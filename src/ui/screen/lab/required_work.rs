@@ -1,0 +1,96 @@
+//! The steps that a course requires by hand, and what it costs a student to leave them to quorate.
+
+use crate::{
+    cluster::MemberName,
+    event::{Intent, Step, state::NodeState, words::list},
+    logic::{run_view::node_steps::StepState, script::task_name},
+    ui::screen::{
+        frame::{Context, Dialog, DialogKind, Effect, HandOver, RunMode},
+        run::{
+            hand_over,
+            pages::{guided::GuidedChoice, review::ReviewAction},
+        },
+    },
+};
+
+/// Whether the course requires this step by hand, and the student has not done it yet.
+pub(crate) fn is_still_required(cx: &Context, step: Step) -> bool {
+    let waits =
+        step == Step::Start && cx.run.nodes.iter().any(|node| waits_after_manual_start(cx, node));
+    cx.requires_by_hand(step) && !waits && !cx.lab_work().has_step(step)
+}
+
+/// Such a start counts as soon as the other members release it.
+fn waits_after_manual_start(cx: &Context, node: &NodeState) -> bool {
+    let mut run_by_quorate = node.tasks.iter().filter(|task| task.outcome.is_some());
+    cx.run.step_state(&node.plan.name, Step::Start) == StepState::WaitsForQuorum
+        && !run_by_quorate.any(|task| task.plan.id.name == task_name::STARTED)
+}
+
+/// The required steps that no node would have left for the student.
+pub(crate) fn skipped_steps(cx: &Context, work: &HandOver) -> Vec<Step> {
+    if !cx.run.changes.is_empty() {
+        return Vec::new();
+    }
+
+    let takes = |node: &MemberName, step: Step| match work {
+        HandOver::Until { nodes, step: last } => step <= *last && nodes.contains(node),
+        HandOver::AllButVerify => step < Step::Verify,
+        HandOver::Rest => true,
+    };
+    let is_skipped = |step: &Step| {
+        let open = hand_over::open_nodes(cx, *step);
+        is_still_required(cx, *step)
+            && !open.is_empty()
+            && open.iter().all(|node| takes(node, *step))
+    };
+    Step::BOOTSTRAP.into_iter().filter(is_skipped).collect()
+}
+
+/// The dialog's title and paragraphs.
+pub(crate) fn question(cx: &Context, work: &HandOver) -> (&'static str, Vec<String>) {
+    let steps: Vec<_> = skipped_steps(cx, work).into_iter().map(Step::title).collect();
+    let paragraphs = vec![
+        format!("The lab requires {} by hand.", list(&steps)),
+        "If quorate does that work, your report lists it as missing.".to_owned(),
+    ];
+    ("Skip required work?", paragraphs)
+}
+
+/// Asks first if `work` skips required steps.
+pub(crate) fn hand_over(cx: &mut Context, work: HandOver) -> Vec<Effect> {
+    if skipped_steps(cx, &work).is_empty() {
+        return hand_over::start(cx, work);
+    }
+    cx.dialogs.push_front(Dialog::Choose { kind: DialogKind::SkipWork(work), selected: 0 });
+    Vec::new()
+}
+
+/// Whether *Run all steps* on the Review page skips required work.
+pub(super) fn is_skipped_by_plan(cx: &Context) -> bool {
+    cx.is_lab() && cx.run.has_intent(Intent::Up) && !skipped_steps(cx, &HandOver::Rest).is_empty()
+}
+
+/// The sentence about a choice of the Review page that skips required work.
+pub(super) fn review_hint(cx: &Context, action: ReviewAction) -> Option<&'static str> {
+    let runs_all = cx.mode == RunMode::Live && action == ReviewAction::RunAll;
+    (runs_all && is_skipped_by_plan(cx))
+        .then_some("This skips steps that the lab requires by hand. quorate asks once more.")
+}
+
+/// The sentence about a choice of the Guided page that does or skips required work.
+pub(super) fn guided_hint(cx: &Context, step: Step, choice: &GuidedChoice) -> Option<&'static str> {
+    let skips = |work| !skipped_steps(cx, &work).is_empty();
+    match choice {
+        GuidedChoice::ByHand(_) if is_still_required(cx, step) => {
+            Some("The lab requires this step by hand. ↑↓ choose the machine to begin on.")
+        }
+        GuidedChoice::RunRemaining if skips(HandOver::Rest) => {
+            Some("This skips steps that the lab requires by hand.")
+        }
+        GuidedChoice::Run(nodes) if skips(HandOver::Until { nodes: nodes.clone(), step }) => {
+            Some("The lab requires this step by hand. This skips it.")
+        }
+        _ => None,
+    }
+}
