@@ -17,20 +17,17 @@ pub mod wizard;
 
 pub use self::{
     frame::{
-        Capabilities, Choice, Computer, Context, Destination, Dialog, DialogKind, Effect, Exit,
-        JobError, OpenedFrom, Overlay, PageId, PendingPrompt, ReplaySource, RunInputs, RunMode,
-        Source, StepStatus,
+        Capabilities, Computer, Context, Destination, Exit, JobError, OpenedFrom, Overlay, PageId,
+        ReplaySource, RunInputs, RunMode, Source, StepStatus,
     },
     kit::{key_hint::KeyHint, theme::Appearance},
     model::{
-        Model, PlanOrigin,
-        job::{Artifact, CertificateFiles, Job, JobProgress, JobResult, LoginRequest},
+        Effect, Model, PlanOrigin,
+        job::{Job, JobProgress, JobResult},
         key_hints::key_hints,
-        pages::Pages,
         status_line::status_line,
     },
     update::{follow_replay, msg::Msg, update},
     view::{exit_summary, view},
-    wizard::menu_item::MenuItem,
 };
 pub use crate::runtime::engine::{DrillStep, RunCommand};

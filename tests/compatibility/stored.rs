@@ -23,7 +23,8 @@ use quorate::{
     logic::record::Record,
     runtime::backup::Metadata,
     ui::screen::{
-        Context, MenuItem, Model, Msg, PageId, update, view, wizard::answers::draft::Draft,
+        Context, Model, Msg, PageId, update, view,
+        wizard::{answers::draft::Draft, pages::welcome::MenuItem},
     },
 };
 use ratatui::{Terminal, backend::TestBackend};

@@ -11,7 +11,10 @@ use crate::{
     },
     ui::screen::{
         JobError, JobProgress,
-        cluster::live::backups::{BackupJob, BackupReport},
+        cluster::{
+            ClusterProgress,
+            live::backups::{BackupJob, BackupReport},
+        },
     },
 };
 
@@ -22,8 +25,12 @@ pub(super) fn run(
     progress: &mut dyn FnMut(JobProgress),
 ) -> BackupReport {
     let mut forward = |update| match update {
-        Update::Transferred { bytes, total } => progress(JobProgress::Transfer { bytes, total }),
-        Update::Notice(sentence) => progress(JobProgress::TransferNotice(sentence)),
+        Update::Transferred { bytes, total } => {
+            progress(JobProgress::Cluster(ClusterProgress::Transfer { bytes, total }))
+        }
+        Update::Notice(sentence) => {
+            progress(JobProgress::Cluster(ClusterProgress::TransferNotice(sentence)))
+        }
     };
     try_run(loaded, ssh, job, &mut forward)
         .unwrap_or_else(|error| BackupReport::Finished(Err(JobError::new(error))))

@@ -121,7 +121,7 @@ fn show_progress(
     let (exit, _) =
         terminal::show_build_progress(terminal, page, work).failed_to("use the terminal")?;
     Ok(match exit {
-        screen::Exit::MenuChoice => BuildOutcome::Up,
+        screen::Exit::Done => BuildOutcome::Up,
         screen::Exit::Back => BuildOutcome::Back,
         _ => BuildOutcome::Quit,
     })

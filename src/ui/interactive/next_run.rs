@@ -110,7 +110,7 @@ impl NextRun {
             Exit::Requested => self.change(request),
             Exit::Back => return ControlFlow::Break(NextAction::Back { is_up: self.is_up }),
             Exit::Saved => return ControlFlow::Break(NextAction::Exit(app::Exit::Success)),
-            Exit::Quit | Exit::MenuChoice | Exit::Terminated => {
+            Exit::Quit | Exit::Done | Exit::Terminated => {
                 let code = ended.map_or(app::Exit::Stopped, app::Exit::from);
                 return ControlFlow::Break(NextAction::Exit(code));
             }

@@ -36,11 +36,19 @@ use crate::{
     ui::{
         export::report::{self, Detail, answers, verify},
         screen::{
-            Artifact, CertificateFiles, Job, JobError, JobProgress, JobResult, ReplaySource,
-            cluster::live::{
-                backups::BackupJob, findings::StatusFindings, repair_options::RepairOptions,
+            Job, JobError, JobProgress, JobResult, ReplaySource,
+            cluster::{
+                ClusterJob, ClusterResult,
+                jobs::{Artifact, CertificateFiles},
+                live::{
+                    backups::BackupJob, findings::StatusFindings, repair_options::RepairOptions,
+                },
             },
-            lab::exercise::{ExerciseJob, ExerciseReport},
+            lab::{
+                LabJob, LabResult,
+                exercise::{ExerciseJob, ExerciseReport},
+            },
+            run::{RunJob, RunResult},
         },
         terminal::{ReplayOptions, Service, Services, ShellOpener},
     },
@@ -102,10 +110,10 @@ impl RunServices {
     }
 
     /// The backups of the members that the polls cover.
-    fn poll_backups(&self) -> JobResult {
+    fn poll_backups(&self) -> ClusterResult {
         let mut polled = self.loaded.clone();
         polled.spec.cluster = self.status.cluster();
-        JobResult::Backup(Box::new(backups::run(
+        ClusterResult::Backup(Box::new(backups::run(
             &polled,
             &self.watcher,
             BackupJob::Poll,
@@ -173,10 +181,6 @@ impl RunServices {
     /// Returns the artifact's path, which is empty for certificates.
     fn save_artifact(&self, artifact: &Artifact) -> Result<PathBuf> {
         Ok(match artifact {
-            Artifact::Plan { number, text } => {
-                self.edits.write()?;
-                artifacts::save_plan(&self.loaded, number, text)?
-            }
             Artifact::Bundle => artifacts::save_bundle(&self.loaded, &self.log, |records| {
                 report::markdown(records, Detail::Commands)
             })?,
@@ -208,11 +212,99 @@ impl RunServices {
         let folders = written.iter().filter_map(|path| path.parent());
         Ok(folders.min().unwrap_or(folder).to_owned())
     }
+
+    fn save_plan(&self, number: &str, text: &str) -> Result<PathBuf> {
+        self.edits.write()?;
+        Ok(artifacts::save_plan(&self.loaded, number, text)?)
+    }
+
+    fn run_for_cluster(
+        &self,
+        job: ClusterJob,
+        cancel: &Cancel,
+        progress: &mut dyn FnMut(JobProgress),
+    ) -> Option<JobResult> {
+        Some(JobResult::Cluster(match job {
+            ClusterJob::Refresh => {
+                return Some(JobResult::Refreshed(Box::new(self.status.poll_and_diagnose())));
+            }
+            ClusterJob::SaveArtifact(artifact) => ClusterResult::ArtifactSaved {
+                result: describe_saved(self.save_artifact(&artifact)),
+                artifact,
+            },
+            ClusterJob::ReadJournal { node, cursor } => {
+                let tail = self.status.read_journal(&node, &cursor).map_err(JobError::new);
+                ClusterResult::JournalRead { node, tail }
+            }
+            ClusterJob::CheckRepair => ClusterResult::RepairChecked(
+                self.check_repair().unwrap_or_else(RepairOptions::failed),
+            ),
+            ClusterJob::Backup(BackupJob::Poll) => self.poll_backups(),
+            ClusterJob::WatchFolder => ClusterResult::FolderWatched(self.watch_folder()),
+            ClusterJob::Backup(job) => {
+                let report = backups::run(&self.loaded, &self.connector, job, progress);
+                ClusterResult::Backup(Box::new(report))
+            }
+            ClusterJob::Edit(job) => {
+                ClusterResult::Edit(self.edits.run(job).map_err(JobError::new))
+            }
+            ClusterJob::FindMembers(machines) => {
+                let find =
+                    |machine| new_members::find(&self.loaded, machine, &self.connector, cancel);
+                let result = machines.iter().map(find).collect();
+                (!cancel.is_cancelled())
+                    .then_some(ClusterResult::MembersFound { machines, result })?
+            }
+            ClusterJob::CheckApplications => {
+                ClusterResult::ApplicationsChecked(applications::client_statuses(&self.loaded).ok())
+            }
+            ClusterJob::CheckStatus => ClusterResult::StatusChecked(self.check_status()?),
+            ClusterJob::ReadFirewalls => ClusterResult::FirewallsRead(self.read_firewalls()),
+            ClusterJob::ListConnections => ClusterResult::ConnectionsListed(
+                connections::read(&self.loaded.file).map_err(JobError::new),
+            ),
+            ClusterJob::Connect(client) => {
+                ClusterResult::Connected(self.connect(client).map_err(JobError::new))
+            }
+        }))
+    }
+
+    fn run_for_lab(&self, job: LabJob) -> Option<LabResult> {
+        Some(match job {
+            LabJob::Exercise(job) => {
+                LabResult::Exercise(run_exercise(self.exercises.as_ref()?, &job))
+            }
+            LabJob::Observe { node, script } => {
+                LabResult::Observed(self.status.read(&node, &script).map_err(JobError::new))
+            }
+            LabJob::FindOtherCa(node) => {
+                let connector = self.connector.non_interactive();
+                let offer =
+                    from_nodes::find_other_ca(&self.loaded, &node, &self.status, &connector)?;
+                LabResult::OtherCaFound(Box::new(offer))
+            }
+            LabJob::AdoptCertificates(offer) => {
+                let result = from_nodes::adopt(&self.loaded, &offer, self.connector.as_ref());
+                LabResult::CertificatesAdopted(result.map_err(JobError::new))
+            }
+            LabJob::SignReport { path, student } => {
+                let text = report_file::edit(&path, |text| report::name::fill_in(text, &student));
+                LabResult::ReportWritten(
+                    text.map(|text| saved_report(path, &text)).map_err(JobError::new),
+                )
+            }
+            LabJob::Report => LabResult::ReportWritten(self.save_report().map_err(JobError::new)),
+        })
+    }
 }
 
 fn saved_report(path: PathBuf, text: &str) -> SavedReport {
     let unanswered = answers::unanswered(text, None).map(|left| left.len());
     SavedReport { path, unanswered, lacks_name: report::name::is_missing(text) }
+}
+
+fn describe_saved(path: Result<PathBuf>) -> Result<String, JobError> {
+    path.map(|path| path.display().to_string()).map_err(JobError::new)
 }
 
 impl Services for RunServices {
@@ -238,76 +330,17 @@ impl Services for RunServices {
         cancel: &Cancel,
         progress: &mut dyn FnMut(JobProgress),
     ) -> Option<JobResult> {
-        Some(match job {
-            Job::SaveArtifact(artifact) => {
-                let result = self.save_artifact(&artifact).map(|path| path.display().to_string());
-                JobResult::ArtifactSaved { result: result.map_err(JobError::new), artifact }
-            }
-            Job::Exercise(job) => JobResult::Exercise(run_exercise(self.exercises.as_ref()?, &job)),
-            Job::Refresh => JobResult::Refreshed(Box::new(self.status.poll_and_diagnose())),
-            Job::ReadJournal { node, cursor } => {
-                let tail = self.status.read_journal(&node, &cursor).map_err(JobError::new);
-                JobResult::JournalRead { node, tail }
-            }
-            Job::Observe { node, script } => {
-                JobResult::Observed(self.status.read(&node, &script).map_err(JobError::new))
-            }
-            Job::CheckRepair => {
-                JobResult::RepairChecked(self.check_repair().unwrap_or_else(RepairOptions::failed))
-            }
-            Job::Backup(BackupJob::Poll) => self.poll_backups(),
-            Job::WatchFolder => JobResult::FolderWatched(self.watch_folder()),
-            Job::Backup(job) => {
-                let report = backups::run(&self.loaded, &self.connector, job, progress);
-                JobResult::Backup(Box::new(report))
-            }
-            Job::Edit(job) => JobResult::Edit(self.edits.run(job).map_err(JobError::new)),
-            Job::FindMembers(machines) => {
-                let find =
-                    |machine| new_members::find(&self.loaded, machine, &self.connector, cancel);
-                let result = machines.iter().map(find).collect();
-                (!cancel.is_cancelled()).then_some(JobResult::MembersFound { machines, result })?
-            }
+        match job {
             Job::CompletePath { prefix } => {
-                JobResult::PathCompleted { completion: complete(&prefix), prefix }
+                Some(JobResult::PathCompleted { completion: complete(&prefix), prefix })
             }
-            Job::FindOtherCa(node) => {
-                let connector = self.connector.non_interactive();
-                let offer =
-                    from_nodes::find_other_ca(&self.loaded, &node, &self.status, &connector)?;
-                JobResult::OtherCaFound(Box::new(offer))
-            }
-            Job::AdoptCertificates(offer) => {
-                let result = from_nodes::adopt(&self.loaded, &offer, self.connector.as_ref());
-                JobResult::CertificatesAdopted(result.map_err(JobError::new))
-            }
-            Job::CheckApplications => {
-                JobResult::ApplicationsChecked(applications::client_statuses(&self.loaded).ok())
-            }
-            Job::CheckStatus => JobResult::StatusChecked(self.check_status()?),
-            Job::ReadFirewalls => JobResult::FirewallsRead(self.read_firewalls()),
-            Job::ListConnections => JobResult::ConnectionsListed(
-                connections::read(&self.loaded.file).map_err(JobError::new),
-            ),
-            Job::Connect(client) => {
-                JobResult::Connected(self.connect(client).map_err(JobError::new))
-            }
-            Job::SignReport { path, student } => {
-                let text = report_file::edit(&path, |text| report::name::fill_in(text, &student));
-                JobResult::ReportWritten(
-                    text.map(|text| saved_report(path, &text)).map_err(JobError::new),
-                )
-            }
-            Job::Report => JobResult::ReportWritten(self.save_report().map_err(JobError::new)),
-            // Only the wizard starts these jobs.
-            Job::Scan { .. }
-            | Job::TryLogin(_)
-            | Job::Save { .. }
-            | Job::ReadFolder(_)
-            | Job::SearchNodes(_)
-            | Job::WriteCsrs { .. }
-            | Job::Import(_) => return None,
-        })
+            Job::Run(RunJob::SavePlan { number, text }) => Some(JobResult::Run(
+                RunResult::PlanSaved(describe_saved(self.save_plan(&number, &text))),
+            )),
+            Job::Cluster(job) => self.run_for_cluster(job, cancel, progress),
+            Job::Lab(job) => self.run_for_lab(job).map(JobResult::Lab),
+            Job::Wizard(_) => None,
+        }
     }
 
     fn shell_opener(&self) -> Option<&ShellOpener> {

@@ -32,8 +32,8 @@ use crate::{
     },
     ui::{
         screen::{
-            self, Computer, Context, MenuItem, Model, OpenedFrom, PageId,
-            wizard::{Answers, answers::draft::Draft},
+            self, Computer, Context, Model, OpenedFrom, PageId,
+            wizard::{Answers, Outcome, answers::draft::Draft, pages::welcome::MenuItem},
         },
         terminal,
     },
@@ -94,57 +94,53 @@ pub(crate) fn open(
             prompts_enabled: accepts_prompts,
             services: Arc::clone(&services) as Arc<_>,
         };
-        let (exit, updated) =
-            terminal::wizard(&mut terminal, model, backend).failed_to("use the terminal")?;
-        model = updated;
+        let outcome =
+            terminal::wizard(&mut terminal, &mut model, backend).failed_to("use the terminal")?;
         login.relay.set(None);
 
-        let (screen::Exit::MenuChoice, Some(choice)) = (exit, model.answers.menu_choice.take())
-        else {
-            return save_draft_and_exit(&mut terminal, &model, exit);
+        let outcome = match outcome {
+            Ok(outcome) => outcome,
+            Err(exit) => return save_draft_and_exit(&mut terminal, &model, exit),
         };
-        match open_menu_item(&mut terminal, choice, &services, &login, course, &mut model)? {
+        match continue_with(&mut terminal, outcome, &services, &login, course, &mut model)? {
             NextAction::Exit(exit) => return Ok(exit),
             NextAction::Back { is_up } => model = reopen(model, options, is_up),
         }
     }
 }
 
-fn open_menu_item(
+fn continue_with(
     terminal: &mut terminal::Session,
-    item: MenuItem,
+    outcome: Outcome,
     services: &WizardServices,
     login: &SharedLogin,
     course: Option<&ChosenCourse>,
     model: &mut Model,
 ) -> Result<NextAction> {
-    match item {
-        MenuItem::Practice => run_practice(terminal, &services.options, course, model),
-        MenuItem::KnownCluster(file) => {
+    match outcome {
+        Outcome::Practice => run_practice(terminal, &services.options, course, model),
+        Outcome::KnownCluster(file) => {
             run_known_cluster(terminal, &file, &services.options, course, model)
         }
-        MenuItem::Forget(name) => {
+        Outcome::Forget(name) => {
             model.notice = Some(match known::forget(&name) {
                 Ok(()) => format!("{name} is no longer listed. No machine was changed."),
                 Err(error) => format!("Failed to forget {name}: {error}"),
             });
             Ok(NextAction::Back { is_up: false })
         }
-        MenuItem::NewCluster(path) => run_new_cluster(terminal, &path, login, course, model),
-        MenuItem::Imported(path) => {
+        Outcome::NewCluster(path) => run_new_cluster(terminal, &path, login, course, model),
+        Outcome::Imported(path) => {
             let import_login = services.importer.take_connector().map(|connector| SharedLogin {
                 connector: Arc::new(connector),
                 relay: Arc::clone(&login.relay),
             });
             open_imported(terminal, &path, import_login.as_ref().unwrap_or(login))
         }
-        MenuItem::Watch => Ok(match play_demo(terminal)? {
+        Outcome::Watch => Ok(match play_demo(terminal)? {
             Exit::Success => NextAction::Back { is_up: false },
             _ => NextAction::Exit(save_draft_and_exit(terminal, model, screen::Exit::Terminated)?),
         }),
-        MenuItem::OwnServers | MenuItem::Import | MenuItem::ResumeDraft => {
-            Ok(NextAction::Back { is_up: false })
-        }
     }
 }
 

@@ -6,6 +6,7 @@ pub mod breadcrumbs;
 pub(crate) mod buttons;
 pub mod capabilities;
 pub(crate) mod cluster_file;
+pub mod command_line;
 pub mod context;
 pub mod destination;
 pub mod dialog;
@@ -32,7 +33,7 @@ pub use self::{
     context::Source,
     context::{Context, RunMode},
     destination::Destination,
-    dialog::{Choice, Dialog, DialogKind, PendingPrompt},
+    dialog::{Choice, DialogView, SharedDialog},
     effect::{Effect, Exit, ReplaySource},
     hand_over::HandOver,
     inputs::{Computer, RunInputs},

@@ -1,5 +1,6 @@
 //! The screen's complete state.
 
+pub mod dialogs;
 pub mod job;
 pub mod key_hints;
 pub mod pages;
@@ -7,19 +8,25 @@ mod plan_origin;
 pub mod status_line;
 
 use std::{
+    collections::VecDeque,
+    convert::identity,
     ops::{Deref, DerefMut},
     sync::Arc,
     time::Duration,
 };
 
-use self::pages::page;
 pub use self::plan_origin::PlanOrigin;
+use self::{
+    dialogs::{Dialog, OpenDialog},
+    job::Job,
+    pages::{Pages, page},
+};
 use crate::{
     event::Step,
     ui::screen::{
-        Context, Overlay, PageId, Pages, StepStatus,
+        Context, Overlay, PageId, StepStatus,
         cluster::{Live, live},
-        frame::{RunInputs, Source},
+        frame::{self, RunInputs, Source},
         key_hints,
         kit::{field::Field, keymap::Command, outline::Outline, word::Word},
         lab::{
@@ -33,6 +40,28 @@ use crate::{
     },
 };
 
+/// An effect of any folder.
+pub type Effect = frame::Effect<Job, Dialog>;
+
+/// Takes one folder's effects among those of all.
+pub(crate) fn widen<J, D>(effects: impl IntoIterator<Item = frame::Effect<J, D>>) -> Vec<Effect>
+where
+    Job: From<J>,
+    Dialog: From<D>,
+{
+    effects.into_iter().map(frame::Effect::widen).collect()
+}
+
+/// Implements `From` for each variant of an enum that wraps the types of all folders.
+macro_rules! wrap {
+    ($outer:ty: $($variant:ident($inner:ty)),+) => {$(
+        impl From<$inner> for $outer {
+            fn from(inner: $inner) -> Self { Self::$variant(inner) }
+        }
+    )+};
+}
+pub(crate) use wrap;
+
 /// The shared [`Context`], which this type dereferences to, and the state of each folder.
 #[derive(Debug, Default)]
 pub struct Model {
@@ -42,6 +71,8 @@ pub struct Model {
     pub answers: Answers,
     pub live: Live,
     pub lab: LabState,
+    /// Open dialogs; the first one is shown.
+    pub dialogs: VecDeque<OpenDialog>,
     /// `None` unless this is a replay.
     pub replay: Option<replay::State>,
     /// The screen that this replay covers; its run continues meanwhile.
@@ -83,18 +114,24 @@ impl From<Context> for Model {
 }
 
 impl Model {
-    /// Brings what the context has from the lab and the replay up to date.
+    /// Brings what the context has from the lab, the replay and the dialogs up to date.
     pub fn sync(&mut self) {
         let Self { cx, pages, pacing, live, lab, .. } = self;
         if let Some(replay) = &self.replay {
             cx.source = Source::Replay { run_ms: replay.run_ms() };
         }
+        cx.dialog_count = self.dialogs.len();
         cx.additions = Arc::new(additions::for_context(cx, pacing, lab, &pages.run));
         repair_shell::follow_findings(cx, live, lab);
     }
 
     pub fn inputs_mut(&mut self) -> &mut RunInputs {
         Arc::make_mut(&mut self.cx.inputs)
+    }
+
+    /// Whether an overlay gets the keys.
+    pub(crate) fn is_overlay_on_top(&self) -> bool {
+        self.overlay.is_some() && self.dialogs.is_empty()
     }
 
     pub(super) fn prediction_topic(&self) -> Option<Topic> {
@@ -146,8 +183,8 @@ impl Model {
 
     /// The controls of the open dialog, or else of the page. A replay has none.
     pub fn outline(&self) -> Outline {
-        match self.dialogs.front() {
-            Some(dialog) => dialog.outline(),
+        match self.dialog() {
+            Some((open, view)) => open.outline(&view),
             None if self.replay.is_some() => Outline::default(),
             None => page!(self, outline()),
         }
@@ -155,13 +192,13 @@ impl Model {
 
     /// The page's field at this index of its outline.
     pub fn field_at(&mut self, index: usize) -> Option<&mut Field> {
-        page!(mut self, field_at(index))
+        page!(mut self, field_at(index), identity)
     }
 
     /// Whether letter keys insert text instead of running commands.
     pub fn typing(&self) -> bool {
-        match self.dialogs.front() {
-            Some(dialog) => dialog.takes_text(),
+        match self.dialog() {
+            Some((_, view)) => view.takes_text(),
             None if self.overlay.is_some() => self.scroll.prompt.is_some(),
             None => self.outline().has_fields(),
         }

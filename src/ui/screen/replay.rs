@@ -11,9 +11,9 @@ use crate::{
     logic::{record::Record, run_view::RunView},
     runtime::history::{chapters::Chapter, timeline::Timeline},
     ui::screen::{
-        frame::{Effect, Exit, RunMode},
+        frame::{Exit, RunMode},
         kit::{key_hint::KeyHint, keymap::Command},
-        model::Model,
+        model::{Effect, Model},
         update::{follow_replay, nested_replay as nested},
     },
 };

@@ -1,8 +1,9 @@
 //! A run: its review, the guided steps, the four panels and the member table.
 
-pub mod command_line;
+pub mod dialogs;
 pub mod findings;
 pub mod hand_over;
+pub mod jobs;
 pub(crate) mod kubernetes;
 pub mod pacing;
 pub mod pages;
@@ -11,4 +12,16 @@ pub mod problems;
 pub(crate) mod verification;
 pub mod widgets;
 
-pub use self::pacing::Pacing;
+pub use self::{
+    dialogs::RunDialog,
+    jobs::{RunJob, RunResult},
+    pacing::Pacing,
+};
+use super::frame::{self, page::Folder};
+
+pub(crate) type Effect = frame::Effect<RunJob, RunDialog>;
+
+impl Folder for Pacing {
+    type Job = RunJob;
+    type Dialog = RunDialog;
+}

@@ -1,5 +1,6 @@
 //! Handles messages and returns effects: the dispatch that all pages share.
 
+mod dialogs;
 mod follow;
 mod keys;
 mod mouse;
@@ -24,24 +25,18 @@ use crate::{
     },
     runtime::ssh::prompt::Prompt,
     ui::screen::{
-        Artifact, Context, Destination, Dialog, Effect, Exit, JobError, JobProgress, JobResult,
-        Model, Msg, Overlay, PageId, RunCommand,
-        cluster::{
-            fixes,
-            live::{self, applications, firewalls, folder},
-            pages::cluster::{self, Outlook},
-        },
-        frame::dialog,
+        Context, Destination, Exit, JobProgress, JobResult, Model, Msg, Overlay, PageId,
+        RunCommand,
+        cluster::{self, live, pages::cluster::Outlook},
+        frame::dialog::shared::SharedDialog,
         kit::{keymap::Command, layout, outline::Control, scroll::Scroll},
         lab::{
-            additions, exercise, menu, other_ca, predictions, repair_shell, report, required_work,
+            self, additions, exercise, menu, other_ca, predictions, repair_shell, required_work,
         },
-        model::{pages::page, status_line},
+        model::{Effect, dialogs::OpenDialog, job::Job, pages::page, status_line, widen},
         replay,
-        wizard::{
-            Answers,
-            answers::{access, certificates, etcd, nodes},
-        },
+        run::RunResult,
+        wizard::{self, Answers, WizardResult, answers::access},
     },
 };
 
@@ -55,16 +50,20 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     }
     let is_from_login = matches!(
         msg,
-        Msg::HostKey(_) | Msg::Prompt { .. } | Msg::Done(JobResult::LoginFinished { .. })
+        Msg::HostKey(_)
+            | Msg::Prompt { .. }
+            | Msg::Done(JobResult::Wizard(WizardResult::LoginFinished { .. }))
     );
     let is_key = matches!(msg, Msg::Key(_));
     let had_commands = model.shows_commands();
     let mut effects = dispatch(model, msg);
     if is_from_login {
-        effects.extend(model.pages.wizard.access.follow_logins(&mut model.cx, &mut model.answers));
+        effects.extend(widen(
+            model.pages.wizard.access.follow_logins(&mut model.cx, &mut model.answers),
+        ));
     }
     let mut effects = perform_own(model, effects);
-    effects.extend(model.pages.lab.by_hand.catch_up(&mut model.cx, &mut model.lab));
+    effects.extend(widen(model.pages.lab.by_hand.catch_up(&mut model.cx, &mut model.lab)));
     // A terminal copies the blanks that have overwritten old text. After a backslash, they break a command.
     if model.shows_commands() && (is_key || !had_commands) {
         effects.push(Effect::Redraw);
@@ -78,13 +77,13 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         effects.push(Effect::Send(RunCommand::RecordView(view)));
     }
     let topic = model.prediction_topic();
-    effects.extend(predictions::advance(&mut model.cx, &mut model.lab, topic));
+    effects.extend(widen(predictions::advance(&mut model.cx, &mut model.lab, topic)));
 
     let by_hand = &model.pages.lab.by_hand;
     let is_copying_certificates =
         model.page == PageId::ByHand && by_hand.step == Some(Step::Certificates);
     let node = if is_copying_certificates { by_hand.node.as_ref() } else { None };
-    effects.extend(other_ca::watch(&mut model.cx, &mut model.lab, node));
+    effects.extend(widen(other_ca::watch(&mut model.cx, &mut model.lab, node)));
     model.sync();
     effects
 }
@@ -106,8 +105,21 @@ fn perform_own(model: &mut Model, effects: Vec<Effect>) -> Vec<Effect> {
         let Model { cx, pages, lab, .. } = model;
         let next = match effect {
             Effect::Open(destination) => open::open(model, destination),
-            Effect::HandOver(work) => required_work::hand_over(cx, work),
-            Effect::Choose(id) => menu::choose(cx, lab, &pages.cluster.dashboard, id),
+            Effect::HandOver(work) => widen(required_work::hand_over(cx, work)),
+            Effect::Choose(id) => widen(menu::choose(cx, lab, &pages.cluster.dashboard, id)),
+            Effect::Ask(dialog) => {
+                model.ask(dialog);
+                Vec::new()
+            }
+            Effect::AskShared(dialog) => {
+                model.ask(dialog);
+                Vec::new()
+            }
+            Effect::AskLater(dialog) => {
+                model.dialogs.push_back(OpenDialog::new(dialog));
+                Vec::new()
+            }
+            Effect::CompletePath { prefix } => vec![Effect::Job(Job::CompletePath { prefix })],
             Effect::Start(request) => {
                 model.inputs_mut().request = request.into();
                 vec![Effect::Exit(Exit::Requested)]
@@ -178,16 +190,18 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Mouse(event) => return mouse::on_event(model, event),
         Msg::Paste(text) => return paste::on_paste(model, &text),
 
-        Msg::HostKey(presented) => return access::on_host_key(answers, &presented),
+        Msg::HostKey(presented) => return widen(access::on_host_key(answers, &presented)),
         Msg::Run(record) => return run_events::apply(model, &record),
         Msg::EngineExited => return on_engine_exited(model),
         Msg::Prompt { id, prompt } => return on_prompt(cx, answers, id, prompt),
 
         Msg::Resized(columns, rows) => model.set_window((columns, rows)),
-        Msg::Shell(node, bytes) => return pages.lab.by_hand.on_output(cx, lab, &node, &bytes),
+        Msg::Shell(node, bytes) => {
+            return widen(pages.lab.by_hand.on_output(cx, lab, &node, &bytes));
+        }
         Msg::ShellSilent(node, is_silent) => pages.lab.by_hand.on_silent(cx, &node, is_silent),
         Msg::ShellEnded(node, failure) => {
-            return pages.lab.by_hand.on_ended(cx, lab, &node, failure.as_deref());
+            return widen(pages.lab.by_hand.on_ended(cx, lab, &node, failure.as_deref()));
         }
         Msg::SudoPassword(node, password) => pages.lab.by_hand.on_sudo_password(&node, password),
 
@@ -207,23 +221,20 @@ fn on_tick(model: &mut Model, now: Duration) -> Vec<Effect> {
     let mut effects = replay::tick(model);
     effects.extend(words::tick(model));
     if let Some(poll) = live::poll(&model.cx, &mut model.live) {
-        effects.push(poll);
-        effects.extend(repair_shell::probe(&mut model.lab));
+        effects.push(poll.widen());
+        effects.extend(widen(repair_shell::probe(&mut model.lab)));
     }
-    effects.extend(live::tick(&model.cx, &mut model.live));
-    effects.extend(model.pages.lab.by_hand.record_if_due(&model.cx, &model.lab));
+    effects.extend(widen(live::tick(&model.cx, &mut model.live)));
+    effects.extend(widen(model.pages.lab.by_hand.record_if_due(&model.cx, &model.lab)));
     effects
 }
 
 fn on_prompt(cx: &mut Context, answers: &mut Answers, id: u64, prompt: Prompt) -> Vec<Effect> {
     match cx.page {
-        PageId::HostKeys | PageId::Access => access::on_prompt(answers, id, prompt),
+        PageId::HostKeys | PageId::Access => widen(access::on_prompt(answers, id, prompt)),
         // The prompt was sent just before the user left the Access page.
         PageId::Nodes => vec![Effect::AcceptPrompts(false)],
-        _ => {
-            cx.dialogs.push_back(Dialog::prompt(id, prompt));
-            Vec::new()
-        }
+        _ => vec![Effect::AskLater(SharedDialog::Prompt { id, prompt: Box::new(prompt) }.into())],
     }
 }
 
@@ -232,13 +243,11 @@ fn on_job_progress(
     progress: JobProgress,
 ) -> Vec<Effect> {
     match progress {
-        JobProgress::ClusterFound(known) => pages.wizard.welcome.on_cluster_found(known),
-        JobProgress::RouteResolved { machine, route } => {
-            return nodes::on_route_resolved(cx, answers, &machine, &route);
-        }
-        JobProgress::Transfer { bytes, total } => pages.cluster.backups.on_progress(bytes, total),
-        JobProgress::TransferNotice(sentence) => pages.cluster.backups.on_notice(sentence),
         JobProgress::Build { percent, task } => pages.lab.building.set_progress(cx, percent, task),
+        JobProgress::Wizard(progress) => {
+            return widen(wizard::jobs::on_progress(cx, answers, &mut pages.wizard, progress));
+        }
+        JobProgress::Cluster(progress) => cluster::jobs::on_progress(&mut pages.cluster, progress),
     }
     Vec::new()
 }
@@ -246,80 +255,26 @@ fn on_job_progress(
 fn on_job_done(model: &mut Model, result: JobResult) -> Vec<Effect> {
     let Model { cx, pages, answers, live, lab, .. } = model;
     match result {
-        // The running cluster.
-        JobResult::Refreshed(status) => return on_status(model, *status),
-        JobResult::JournalRead { node, tail } => live::journal::on_read(cx, live, &node, tail),
-        JobResult::RepairChecked(repair_options) => {
-            pages.cluster.dashboard.on_repair_checked(cx, live, repair_options);
-        }
-        JobResult::Backup(report) => return pages.cluster.backups.on_report(cx, live, *report),
-        JobResult::Edit(Ok(report)) => return pages.cluster.edit.on_report(cx, live, report),
-        JobResult::Edit(Err(error)) => return pages.cluster.edit.on_error(&error),
-        JobResult::MembersFound { machines, result } => {
-            return pages.cluster.edit.on_found(cx, live, machines, result);
-        }
-        JobResult::FirewallsRead(nodes) => live.firewalls = firewalls::State::new(nodes),
-        JobResult::FolderWatched(has_changed) => return folder::on_watched(cx, live, has_changed),
-
-        // Its applications.
-        JobResult::ConnectionsListed(result) => pages.cluster.connect.on_listed(cx, result),
-        JobResult::StatusChecked(found) => applications::on_status_checked(live, found),
-        JobResult::ApplicationsChecked(statuses) => applications::on_checked(live, statuses),
-        JobResult::Connected(result) => {
-            if let Ok(outcome) = &result {
-                applications::on_connected(live, &outcome.connection.client);
-            }
-            pages.cluster.connect.on_connected(cx, result);
-        }
-
-        // The lab.
-        JobResult::HostChecked(checks) => {
-            return pages.wizard.welcome.on_host_checked(cx, answers, checks);
-        }
-        JobResult::BuildFinished(result) => pages.lab.building.on_finished(result),
-        JobResult::Observed(output) => {
-            return predictions::on_script_ended(cx, lab, &output).into_iter().collect();
-        }
-        JobResult::Exercise(report) => return exercise::on_report(cx, lab, report),
-        JobResult::OtherCaFound(offer) => other_ca::on_found(cx, lab, offer),
-        JobResult::CertificatesAdopted(result) => return other_ca::on_adopted(cx, result),
-        JobResult::ReportWritten(result) => report::on_report_written(cx, lab, result),
-
-        // The wizard.
-        JobResult::LoginFinished { address, login } => {
-            nodes::learn_host_name(answers, address, &login);
-            let mut effects = access::on_login_result(cx, answers, address, login);
-            effects.extend(certificates::on_nodes::advance(cx, answers));
-            return effects;
-        }
-        JobResult::FolderRead { request, result } => {
-            return certificates::on_folder_read(
-                cx,
-                answers,
-                *request,
-                result.map(|contents| *contents),
-            );
-        }
-        JobResult::NodesSearched { request, result } => {
-            return pages.wizard.certificates.on_searched(cx, answers, request, result);
-        }
-        JobResult::CsrsWritten(result) => certificates::on_csrs_written(cx, answers, result),
-        JobResult::Saved(result) => return etcd::on_saved(cx, answers, result),
-        JobResult::Import(report) => return pages.wizard.import.on_report(cx, answers, report),
-
-        // Any page.
-        JobResult::PageWorkFinished => return vec![Effect::Exit(Exit::Rerun)],
+        JobResult::PageWorkFinished => vec![Effect::Exit(Exit::Rerun)],
         JobResult::PathCompleted { prefix, completion } => {
             let field = model.outline().focus.and_then(|index| model.field_at(index));
             if field.is_some_and(|field| field.complete(&prefix, &completion.suffix)) {
                 model.notice = completion.message;
             }
+            Vec::new()
         }
-        JobResult::ArtifactSaved { artifact, result } => {
-            return on_artifact_saved(model, &artifact, result);
+        JobResult::Refreshed(status) => on_status(model, *status),
+        JobResult::Run(RunResult::PlanSaved(result)) => {
+            widen(pages.run.review.on_saved(cx, result))
         }
+        JobResult::Wizard(result) => {
+            widen(wizard::jobs::on_done(cx, answers, &mut pages.wizard, result))
+        }
+        JobResult::Cluster(result) => {
+            widen(cluster::jobs::on_done(cx, live, &mut pages.cluster, result))
+        }
+        JobResult::Lab(result) => widen(lab::jobs::on_done(cx, lab, &mut pages.lab, result)),
     }
-    Vec::new()
 }
 
 /// A poll can end an exercise's fault, which changes what the cluster's pages do next.
@@ -327,17 +282,17 @@ fn on_status(model: &mut Model, status: Status) -> Vec<Effect> {
     let before = model.pages.cluster.dashboard.before_poll(model, &model.live);
     let had_fault = model.lab.fault().is_some();
     let (poll, record) = live::on_status(&mut model.cx, &mut model.live, status);
-    let mut effects = Vec::from_iter(record);
+    let mut effects = widen(record);
     if let Some(poll) = poll {
         if poll.health != Health::Unknown {
-            effects.extend(exercise::on_poll(
+            effects.extend(widen(exercise::on_poll(
                 &mut model.cx,
                 &mut model.lab,
                 poll.health == Health::Healthy,
-            ));
+            )));
         }
         model.sync();
-        effects.extend(live::check_after(&model.cx, &mut model.live, poll));
+        effects.extend(widen(live::check_after(&model.cx, &mut model.live, poll)));
     }
     // The menu changes when the run ends, so the selection stays until then.
     if model.running() {
@@ -352,22 +307,6 @@ fn on_status(model: &mut Model, status: Status) -> Vec<Effect> {
     }
     page.follow_down_member(cx, live);
     effects
-}
-
-fn on_artifact_saved(
-    Model { cx, pages, live, .. }: &mut Model,
-    artifact: &Artifact,
-    result: Result<String, JobError>,
-) -> Vec<Effect> {
-    match artifact {
-        Artifact::Plan { .. } => pages.run.review.on_saved(cx, result),
-        Artifact::Certificates => cluster::on_renewed(cx, live, result),
-        Artifact::Files(files) => fixes::on_files_written(cx, live, *files, result),
-        Artifact::Bundle => {
-            cluster::failure::on_bundle_saved(cx, result);
-            Vec::new()
-        }
-    }
 }
 
 /// The run's threads have ended, with or without a last event.
@@ -392,7 +331,7 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
             mouse::toggle(model);
             return Vec::new();
         }
-        Command::Interrupt if model.run.stopping && model.running() => return dialog::stop(model),
+        Command::Interrupt if model.run.stopping && model.running() => return dialogs::stop(model),
         _ => {}
     }
     if !model.accepts(command) {
@@ -401,7 +340,7 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
     }
 
     if !model.dialogs.is_empty() {
-        return dialog::handle_command(model, command);
+        return dialogs::handle_command(model, command);
     }
     if model.overlay.is_some() && pager::on_command(model, command) {
         return Vec::new();
@@ -446,16 +385,18 @@ fn handle_shared_command(model: &mut Model, command: Command) -> Vec<Effect> {
         (Command::Member(number), page)
             if !matches!(page, PageId::Building | PageId::Exercises | PageId::ByHand) =>
         {
-            return predictions::answer(model, &model.lab, model.prediction_topic(), number)
-                .into_iter()
-                .collect();
+            return widen(predictions::answer(model, &model.lab, model.prediction_topic(), number));
         }
-        (Command::Hint, PageId::Guided) => return additions::toggle_commands(model),
+        (Command::Hint, PageId::Guided) => return widen(additions::toggle_commands(model)),
         (Command::Hint, PageId::Cluster) => {
-            return menu::give_help(&model.cx, &mut model.lab, &model.pages.cluster.dashboard);
+            return widen(menu::give_help(
+                &model.cx,
+                &mut model.lab,
+                &model.pages.cluster.dashboard,
+            ));
         }
         (Command::Table, _) => toggle_overlay(model, Overlay::Table),
-        (Command::Bookmark, _) => model.dialogs.push_front(Dialog::bookmark()),
+        (Command::Bookmark, _) => model.ask(SharedDialog::Bookmark),
 
         (Command::Diffs, PageId::Review) if model.pages.run.review.is_short(model) => {
             return forward_to_page(model, command);
@@ -471,7 +412,7 @@ fn handle_shared_command(model: &mut Model, command: Command) -> Vec<Effect> {
         (Command::Script, PageId::Guided)
             if model.overlay != Some(Overlay::Script) && model.replay.is_none() =>
         {
-            return model.pages.run.guided.show_commands(&mut model.cx, &mut model.pacing);
+            return widen(model.pages.run.guided.show_commands(&mut model.cx, &mut model.pacing));
         }
         (Command::Script, PageId::Review)
             if model.overlay != Some(Overlay::Script) && model.replay.is_none() =>

@@ -83,7 +83,7 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
     if model.overlay.is_some() {
         model.scroll.highlight(theme, buf);
     }
-    if let Some(dialog) = model.dialogs.front() {
+    if let Some(dialog) = &model.dialog() {
         theme.fade(behind_dialogs, buf);
         if let Some(position) = dialog::draw(model, dialog, theme, behind_dialogs, buf) {
             frame.set_cursor_position(position);

@@ -3,7 +3,9 @@
 use std::io;
 
 use super::{Session, effects::EffectRunner, jobs};
-use crate::ui::screen::{Exit, JobError, JobProgress, JobResult, Model, PageId, view};
+use crate::ui::screen::{
+    Exit, JobError, JobProgress, JobResult, Model, PageId, lab::LabResult, view,
+};
 
 /// Runs `work` on its own thread, and shows the quorum demo until the user continues. `work`
 /// reports a percentage and its current activity. If it fails, the page shows the error.
@@ -21,7 +23,7 @@ pub fn show_build_progress(
     let exit = session.show(&mut model, view, &mut EffectRunner::default(), |_, messages| {
         jobs::spawn("build".to_owned(), messages, move |progress| {
             let result = work(&mut |percent, task| progress(JobProgress::Build { percent, task }));
-            Some(JobResult::BuildFinished(result))
+            Some(JobResult::Lab(LabResult::BuildFinished(result)))
         })
     })?;
     Ok((exit, model))

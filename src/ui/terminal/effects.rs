@@ -51,7 +51,14 @@ impl EffectRunner {
     ) -> io::Result<ControlFlow<Exit>> {
         match effect {
             // `update` handles these itself.
-            Effect::Open(_) | Effect::HandOver(_) | Effect::Choose(_) | Effect::Start(_) => {}
+            Effect::Open(_)
+            | Effect::Ask(_)
+            | Effect::AskLater(_)
+            | Effect::AskShared(_)
+            | Effect::CompletePath { .. }
+            | Effect::HandOver(_)
+            | Effect::Choose(_)
+            | Effect::Start(_) => {}
             Effect::Send(command) => self.send(command),
             Effect::Reply { id, reply } => self.pending.answer(id, reply),
             Effect::AcceptPrompts(enabled) => self.accept_prompts(enabled),

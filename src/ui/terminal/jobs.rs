@@ -7,7 +7,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::ui::screen::{Job, JobProgress, JobResult, Msg};
+use crate::ui::screen::{
+    Job, JobProgress, JobResult, Msg, cluster::ClusterProgress, wizard::WizardJob,
+};
 
 /// A transfer reports every few kilobytes, and each message costs a frame.
 const TRANSFER_INTERVAL: Duration = Duration::from_millis(100);
@@ -23,7 +25,7 @@ pub(super) fn spawn(
         let mut reported_at = Instant::now();
         // The sends fail once the screen is closed.
         let result = work(&mut |progress| {
-            if !matches!(progress, JobProgress::Transfer { .. }) {
+            if !matches!(progress, JobProgress::Cluster(ClusterProgress::Transfer { .. })) {
                 drop(messages.send(Msg::Progress(progress)));
             } else if reported_at.elapsed() >= TRANSFER_INTERVAL {
                 reported_at = Instant::now();
@@ -40,26 +42,12 @@ pub(super) fn spawn(
 
 pub(super) fn thread_name(job: &Job) -> String {
     let name = match job {
-        Job::Scan { .. } => "scan",
-        Job::TryLogin(request) => return format!("login-{}", request.name),
-        Job::Save { .. } => "save-cluster",
-        Job::ReadFolder(_) => "read-folder",
-        Job::SearchNodes(_) | Job::FindOtherCa(_) | Job::AdoptCertificates(_) => "certificates",
         Job::CompletePath { .. } => "complete-path",
-        Job::WriteCsrs { .. } => "write-csrs",
-        Job::Import(_) => "import",
-        Job::SaveArtifact(_) => "save-artifact",
-        Job::Exercise(_) => "exercise",
-        Job::Refresh | Job::CheckStatus => "status",
-        Job::WatchFolder => "folder",
-        Job::ReadJournal { .. } => "journal",
-        Job::Observe { .. } => "observe",
-        Job::CheckRepair => "check-repair",
-        Job::Backup(_) => "backup",
-        Job::Edit(_) | Job::FindMembers(_) => "edit",
-        Job::ReadFirewalls => "firewalls",
-        Job::ListConnections | Job::CheckApplications | Job::Connect(_) => "connect",
-        Job::Report | Job::SignReport { .. } => "report",
+        Job::Run(_) => "save-plan",
+        Job::Wizard(WizardJob::TryLogin(request)) => return format!("login-{}", request.name),
+        Job::Wizard(_) => "wizard",
+        Job::Cluster(_) => "cluster",
+        Job::Lab(_) => "lab",
     };
     name.to_owned()
 }
@@ -77,7 +65,7 @@ mod tests {
             for percent in 0..3 {
                 progress(JobProgress::Build { percent, task: String::new() });
             }
-            Some(JobResult::BuildFinished(Ok(())))
+            Some(JobResult::PageWorkFinished)
         })
         .unwrap();
         drop(messages);

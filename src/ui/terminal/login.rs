@@ -15,8 +15,12 @@ use crate::{
         ssh::{Cancel, ssh_config::expand_tilde},
     },
     ui::screen::{
-        JobProgress, JobResult, LoginRequest,
-        wizard::answers::nodes::{LoginResult, LoginStage},
+        JobProgress, JobResult,
+        wizard::{
+            WizardProgress, WizardResult,
+            answers::nodes::{LoginResult, LoginStage},
+            jobs::LoginRequest,
+        },
     },
 };
 
@@ -36,7 +40,7 @@ pub fn try_login(
             .address
             .map(|address| (address, LoginResult::Failed { stage: LoginStage::Connect, reason }))
     })?;
-    Some(JobResult::LoginFinished { address, login })
+    Some(JobResult::Wizard(WizardResult::LoginFinished { address, login }))
 }
 
 /// Finds the address, logs in, surveys the node and logs out; changes nothing.
@@ -54,7 +58,10 @@ fn log_in_and_survey(
     if cancel.is_cancelled() {
         return None;
     }
-    progress(JobProgress::RouteResolved { machine: request.machine.clone(), route });
+    progress(JobProgress::Wizard(WizardProgress::RouteResolved {
+        machine: request.machine.clone(),
+        route,
+    }));
 
     let address = address?;
     let member = Member { name: request.name.clone(), address, login, ssh_host };

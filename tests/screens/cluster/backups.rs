@@ -17,8 +17,9 @@ use quorate::{
         survey::records::TimerState,
     },
     ui::screen::{
-        Effect, Exit, Job, JobError, JobProgress, JobResult, Model, Msg, PageId, RunCommand,
+        Effect, Exit, Job, JobError, Model, Msg, PageId, RunCommand,
         cluster::{
+            ClusterJob, ClusterProgress, ClusterResult,
             live::backups::{BackupJob, BackupReport},
             pages::cluster::{ClusterAction, choices},
         },
@@ -31,7 +32,7 @@ use crate::{HEALTHY, draw, enter, key, model_at, snapshot};
 pub(crate) const NOW: i64 = 100_000;
 
 fn report(model: &mut Model, report: BackupReport) -> Vec<Effect> {
-    update(model, Msg::Done(JobResult::Backup(Box::new(report))))
+    update(model, Msg::Done(ClusterResult::Backup(Box::new(report)).into()))
 }
 
 pub(crate) fn listing() -> BackupStatus {
@@ -60,7 +61,10 @@ fn cluster_page() -> Model {
     (model.capabilities.rerun, model.capabilities.backups) = (true, true);
     let now = model.now;
     let effects = update(&mut model, Msg::Tick(now));
-    assert!(matches!(effects.as_slice(), [Effect::Job(Job::Backup(BackupJob::Poll))]));
+    assert!(matches!(
+        effects.as_slice(),
+        [Effect::Job(Job::Cluster(ClusterJob::Backup(BackupJob::Poll)))]
+    ));
     assert!(update(&mut model, Msg::Tick(now)).is_empty(), "one poll at a time");
     report(&mut model, BackupReport::Listed { status: listing(), now_unix: NOW });
     model
@@ -71,7 +75,10 @@ pub(crate) fn backups() -> Model {
     let mut model = cluster_page();
     assert!(choices(&model, &model.live).contains(&ClusterAction::Backups));
     model.pages.cluster.dashboard.choose(ClusterAction::Backups);
-    assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Backup(BackupJob::List))]));
+    assert!(matches!(
+        enter(&mut model).as_slice(),
+        [Effect::Job(Job::Cluster(ClusterJob::Backup(BackupJob::List)))]
+    ));
     key(&mut model, KeyCode::Down);
     model
 }
@@ -100,19 +107,22 @@ fn a_backup_is_saved_or_rehearsed_with_its_progress() {
     key(&mut model, KeyCode::Down);
     assert!(matches!(
         enter(&mut model).as_slice(),
-        [Effect::Job(Job::Backup(BackupJob::Rehearse(_)))]
+        [Effect::Job(Job::Cluster(ClusterJob::Backup(BackupJob::Rehearse(_))))]
     ));
     assert!(enter(&mut model).is_empty(), "one job at a time");
     update(
         &mut model,
-        Msg::Progress(JobProgress::Transfer { bytes: 53_000_000, total: 212_000_000 }),
+        Msg::Progress(ClusterProgress::Transfer { bytes: 53_000_000, total: 212_000_000 }.into()),
     );
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("Rehearsing  ━━━━━───────────────  53 MB of 212 MB"), "{screen}");
     report(&mut model, BackupReport::Finished(Err(JobError::new("no space"))));
     assert!(draw(&model, 80, 24).backend().to_string().contains("✗ No space."));
     key(&mut model, KeyCode::Up);
-    assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Backup(BackupJob::Take))]));
+    assert!(matches!(
+        enter(&mut model).as_slice(),
+        [Effect::Job(Job::Cluster(ClusterJob::Backup(BackupJob::Take)))]
+    ));
 }
 
 #[test]
@@ -120,7 +130,10 @@ fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
     let mut model = backups();
     enter(&mut model);
     key(&mut model, KeyCode::End);
-    assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Backup(BackupJob::Open(_)))]));
+    assert!(matches!(
+        enter(&mut model).as_slice(),
+        [Effect::Job(Job::Cluster(ClusterJob::Backup(BackupJob::Open(_))))]
+    ));
     let effects = report(&mut model, BackupReport::Opened(verified()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Requested)]));
     assert_eq!(model.inputs.request.operation, Operation::Restore(verified()));

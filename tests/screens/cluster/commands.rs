@@ -18,8 +18,10 @@ use quorate::{
         script::quote,
     },
     ui::screen::{
-        Effect, Exit, Job, JobResult, Model, Msg, PageId, cluster::pages::commands::Commands,
-        exit_summary, update, wizard::pages::import::job::ImportReport,
+        Effect, Exit, Job, Model, Msg, PageId,
+        cluster::pages::commands::Commands,
+        exit_summary, update,
+        wizard::{WizardJob, WizardResult, pages::import::job::ImportReport},
     },
 };
 use ratatui::buffer::Cell;
@@ -81,11 +83,15 @@ fn an_import_shows_the_repair_leaves_it_in_the_terminal_and_tries_again() {
     let mut model = import::asking();
     type_text(&mut model, "n1\nprod\n");
     let report = ImportReport::NeedsRepair(full_database().into());
-    update(&mut model, Msg::Done(JobResult::Import(report)));
+    update(&mut model, Msg::Done(WizardResult::Import(report).into()));
 
     assert_shows(&model, "On icc-etcd-1, as root");
     assert!(exit_summary::commands(&model).contains(&"      etcdctl alarm disarm".to_owned()));
-    assert!(enter(&mut model).iter().any(|effect| matches!(effect, Effect::Job(Job::Import(_)))));
+    assert!(
+        enter(&mut model)
+            .iter()
+            .any(|effect| matches!(effect, Effect::Job(Job::Wizard(WizardJob::Import(_)))))
+    );
 }
 
 /// The key of each entry and variant that has steps, with the placeholders that it may use.

@@ -16,7 +16,11 @@ use quorate::{
         },
         spec::Application,
     },
-    ui::screen::{Effect, Job, JobError, JobResult, Model, Msg, PageId, update},
+    ui::screen::{
+        Effect, Job, JobError, Model, Msg, PageId,
+        cluster::{ClusterJob, ClusterResult},
+        update,
+    },
 };
 
 use super::edits::type_text;
@@ -47,13 +51,13 @@ pub(crate) fn page() -> Model {
     model.inputs_mut().used_for = Some(Application::Patroni);
     assert!(ui_text(&model).contains("Connect Patroni"), "{}", ui_text(&model));
     let effects = press(&mut model, KeyCode::Enter);
-    assert!(matches!(effects[..], [Effect::Job(Job::ListConnections)]));
+    assert!(matches!(effects[..], [Effect::Job(Job::Cluster(ClusterJob::ListConnections))]));
     let billing = Client { kind: Application::Patroni, name: "billing".parse().ok() };
     let known = vec![
         connection(&model, Application::Prometheus.into(), 200),
         connection(&model, billing, 12),
     ];
-    update(&mut model, Msg::Done(JobResult::ConnectionsListed(Ok(known))));
+    update(&mut model, Msg::Done(ClusterResult::ConnectionsListed(Ok(known)).into()));
     model
 }
 
@@ -68,7 +72,7 @@ pub(crate) fn submit(model: &mut Model) -> Client {
     type_text(model, "\nyes");
     let effects = press(model, KeyCode::Enter);
     let client = effects.into_iter().find_map(|effect| match effect {
-        Effect::Job(Job::Connect(client)) => Some(client),
+        Effect::Job(Job::Cluster(ClusterJob::Connect(client))) => Some(client),
         _ => None,
     });
     client.expect("a job")
@@ -114,7 +118,7 @@ pub(crate) fn succeed(model: &mut Model, client: &Client) {
         unrecorded: None,
         now_unix: started(model),
     };
-    update(model, Msg::Done(JobResult::Connected(Ok(Box::new(outcome)))));
+    update(model, Msg::Done(ClusterResult::Connected(Ok(Box::new(outcome))).into()));
 }
 
 #[test]
@@ -174,7 +178,7 @@ fn a_refusal_is_shown_in_full_and_connects_nothing() {
     submit(&mut model);
     let error =
         "nothing was written: 1 of 5 members did not serve Patroni\n  icc-etcd-2: timed out";
-    update(&mut model, Msg::Done(JobResult::Connected(Err(JobError::new(error)))));
+    update(&mut model, Msg::Done(ClusterResult::Connected(Err(JobError::new(error))).into()));
     for part in
         ["Nothing was written: 1 of 5 members", "icc-etcd-2: timed out", "quorate connect patroni"]
     {
@@ -194,8 +198,11 @@ fn an_application_that_needs_new_files_has_a_warning_until_it_gets_them() {
     let required = Requirements { hosts: ["new".to_owned()].into(), ..Requirements::default() };
     let standing = ClientStatus::new(&outdated, &required, "pg", 0);
 
-    update(&mut model, Msg::Done(JobResult::ApplicationsChecked(Some(vec![standing]))));
-    update(&mut model, Msg::Done(JobResult::ConnectionsListed(Ok(vec![outdated, moving]))));
+    update(&mut model, Msg::Done(ClusterResult::ApplicationsChecked(Some(vec![standing])).into()));
+    update(
+        &mut model,
+        Msg::Done(ClusterResult::ConnectionsListed(Ok(vec![outdated, moving])).into()),
+    );
     let text = ui_text(&model);
     assert!(text.contains("! out of date") && text.contains("from the old CA"), "{text}");
 

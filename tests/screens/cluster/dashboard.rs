@@ -14,6 +14,7 @@ use quorate::{
     ui::screen::{
         Appearance, Effect, Job, JobResult, Model, PageId,
         cluster::{
+            ClusterJob, ClusterResult,
             live::{backups::BackupReport, repair_options::RepairOptions, vitals::MAX_SAMPLES},
             pages::cluster::{ClusterAction, choices},
         },
@@ -28,7 +29,9 @@ const CAN_REPAIR: RepairOptions =
     RepairOptions { can_repair: true, findings: Vec::new(), error: None };
 
 fn starts_check(effects: &[Effect]) -> bool {
-    effects.iter().any(|effect| matches!(effect, Effect::Job(Job::CheckRepair)))
+    effects
+        .iter()
+        .any(|effect| matches!(effect, Effect::Job(Job::Cluster(ClusterJob::CheckRepair))))
 }
 
 fn open(model: &mut Model, action: ClusterAction) {
@@ -61,10 +64,10 @@ fn pages() {
         if let Some(cut_off) = signs.find('w') {
             scene.break_path(0, cut_off);
         }
-        scene.finish(JobResult::RepairChecked(RepairOptions {
+        scene.finish(JobResult::Cluster(ClusterResult::RepairChecked(RepairOptions {
             can_repair: signs.contains('x'),
             ..CAN_REPAIR
-        }));
+        })));
         snapshot(&format!("dashboard-{name}"), scene.model);
     }
 }
@@ -245,11 +248,11 @@ fn repair_is_offered_only_if_the_planner_has_a_change() {
     assert!(starts_check(&scene.poll("++++x")));
     assert!(!starts_check(&scene.poll("++++x")), "one check at a time");
     assert_shows(&scene.model, &["Checking whether quorate"], &["Repair"]);
-    scene.finish(JobResult::RepairChecked(RepairOptions::default()));
+    scene.finish(JobResult::Cluster(ClusterResult::RepairChecked(RepairOptions::default())));
     assert!(!starts_check(&scene.poll("++++x")), "the fault is the same");
     assert_shows(&scene.model, &["A check found no cause."], &["Repair"]);
     assert!(starts_check(&scene.poll("+++xx")));
-    scene.finish(JobResult::RepairChecked(CAN_REPAIR));
+    scene.finish(JobResult::Cluster(ClusterResult::RepairChecked(CAN_REPAIR)));
     assert_shows(&scene.model, &["▸ Repair", "Start etcd on both."], &[]);
     assert!(starts_check(&scene.poll("++++w")));
     assert_shows(&scene.model, &[], &["Repair"]);
@@ -265,7 +268,10 @@ fn after_the_loss_of_all_data_backups_shows_the_outage_and_selects_the_newest_re
     let backups = ["900 5 /new.db", "100 5 /old.db"]
         .map(|line| BackupEntry::parse(&node, line).expect("a backup"));
     let status = BackupStatus { backups: backups.into(), ..BackupStatus::default() };
-    scene.finish(JobResult::Backup(Box::new(BackupReport::Listed { status, now_unix: 1_000 })));
+    scene.finish(JobResult::Cluster(ClusterResult::Backup(Box::new(BackupReport::Listed {
+        status,
+        now_unix: 1_000,
+    }))));
     scene.poll("xxxxx");
     assert_eq!(scene.model.page, PageId::Backups);
     assert_shows(
@@ -279,7 +285,9 @@ fn after_the_loss_of_all_data_backups_shows_the_outage_and_selects_the_newest_re
 fn a_members_log_is_the_journal_of_its_etcd_and_follows_it() {
     let read = |effects: Vec<Effect>| {
         effects.into_iter().find_map(|effect| match effect {
-            Effect::Job(Job::ReadJournal { node, cursor }) => Some(format!("{node} {cursor}")),
+            Effect::Job(Job::Cluster(ClusterJob::ReadJournal { node, cursor })) => {
+                Some(format!("{node} {cursor}"))
+            }
             _ => None,
         })
     };
@@ -294,9 +302,12 @@ fn a_members_log_is_the_journal_of_its_etcd_and_follows_it() {
     assert_eq!(read(scene.wait(1)).as_deref(), Some("icc-etcd-3 s=1"));
     let node = scene.model.run.nodes[2].plan.name.clone();
     let outage = Err(quorate::ui::screen::JobError::new("timed out"));
-    scene.finish(JobResult::JournalRead { node: node.clone(), tail: outage });
+    scene.finish(JobResult::Cluster(ClusterResult::JournalRead {
+        node: node.clone(),
+        tail: outage,
+    }));
     assert_shows(&scene.model, &["keeps trying", "apply request"], &[]);
-    scene.finish(JobResult::JournalRead { node, tail: Ok(None) });
+    scene.finish(JobResult::Cluster(ClusterResult::JournalRead { node, tail: Ok(None) }));
     assert_shows(
         &scene.model,
         &["icc-etcd-3 · etcd's journal", "! apply request took too long"],

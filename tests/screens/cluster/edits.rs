@@ -17,6 +17,7 @@ use quorate::{
         Context, Effect, Exit, Job, JobError, JobResult, Model, Msg, OpenedFrom, Overlay, PageId,
         RunCommand,
         cluster::{
+            ClusterJob, ClusterResult,
             edits::{EditKind, NewMember, NewMemberError},
             live::backups::BackupJob,
         },
@@ -48,7 +49,7 @@ pub(crate) fn type_text(model: &mut Model, text: &str) {
 pub(crate) fn read_file(model: &mut Model, text: &str) {
     let spec = Spec::parse(text, Path::new("/lab"), None).expect("a cluster file");
     let file = ClusterFile { text: text.to_owned(), spec };
-    update(model, Msg::Done(JobResult::Edit(Ok(EditReport::Read(Box::new(file))))));
+    update(model, Msg::Done(ClusterResult::Edit(Ok(EditReport::Read(Box::new(file)))).into()));
 }
 
 pub(crate) fn menu() -> Model {
@@ -64,7 +65,10 @@ fn answered(kind: EditKind, answers: &str) -> Model {
         .iter()
         .take_while(|other| **other != kind)
         .for_each(|_| key(&mut model, KeyCode::Down));
-    assert!(matches!(enter(&mut model)[..], [Effect::Job(Job::Edit(EditJob::Read))]));
+    assert!(matches!(
+        enter(&mut model)[..],
+        [Effect::Job(Job::Cluster(ClusterJob::Edit(EditJob::Read)))]
+    ));
     read_file(&mut model, SAMPLE);
     type_text(&mut model, answers);
     model
@@ -99,7 +103,7 @@ fn log_in(model: &mut Model, host_name: Result<&str, NewMemberError>) -> Vec<Eff
 
 fn login_result(model: &mut Model, host_name: Result<&str, NewMemberError>) -> Msg {
     let machines = enter(model).into_iter().find_map(|effect| match effect {
-        Effect::Job(Job::FindMembers(machines)) => Some(machines),
+        Effect::Job(Job::Cluster(ClusterJob::FindMembers(machines))) => Some(machines),
         _ => None,
     });
     let machines = machines.ok_or_else(|| ui_text(model)).expect("a login");
@@ -112,7 +116,7 @@ fn login_result(model: &mut Model, host_name: Result<&str, NewMemberError>) -> M
         });
         members.collect()
     });
-    Msg::Done(JobResult::MembersFound { machines, result })
+    Msg::Done(ClusterResult::MembersFound { machines, result }.into())
 }
 
 /// Does what the front end does when `effects` close the screen, and `next` follows.
@@ -132,7 +136,7 @@ fn switch(mut model: Model, effects: &[Effect], mut next: Model) -> Model {
 /// The run that plans a new setting, after `ms` milliseconds.
 fn plan_of_setting(answers: &str, ms: u64) -> Model {
     let mut form = answered(EditKind::Setting, answers);
-    let effects = update(&mut form, Msg::Done(JobResult::Edit(Ok(EditReport::Done))));
+    let effects = update(&mut form, Msg::Done(ClusterResult::Edit(Ok(EditReport::Done)).into()));
     switch(form, &effects, model_at(NO_PACKAGES, ms))
 }
 
@@ -164,7 +168,10 @@ fn back_from_the_plan_of_a_restore_lists_the_backups_again() {
     model.capabilities.backups = true;
 
     let tick = Msg::Tick(model.now);
-    assert!(matches!(update(&mut model, tick)[..], [Effect::Job(Job::Backup(BackupJob::List))]));
+    assert!(matches!(
+        update(&mut model, tick)[..],
+        [Effect::Job(Job::Cluster(ClusterJob::Backup(BackupJob::List)))]
+    ));
     assert_eq!(model.page, PageId::Backups);
 }
 
@@ -292,15 +299,21 @@ fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
         let mut model = answered(kind, answers);
         assert!(ui_text(&model).contains(line), "{line}\n{}", ui_text(&model));
         let effects = enter(&mut model);
-        let [Effect::Job(Job::Edit(EditJob::Write { before, after, new_member }))] =
-            effects.as_slice()
+        let [
+            Effect::Job(Job::Cluster(ClusterJob::Edit(EditJob::Write {
+                before,
+                after,
+                new_member,
+            }))),
+        ] = effects.as_slice()
         else {
             panic!("no job on\n{}", ui_text(&model));
         };
         assert_eq!((before.as_str(), after.contains(&line[2..])), (SAMPLE, line.starts_with('+')));
         assert_eq!(*new_member, None);
         assert!(enter(&mut model).is_empty(), "one job at a time");
-        let effects = update(&mut model, Msg::Done(JobResult::Edit(Ok(EditReport::Done))));
+        let effects =
+            update(&mut model, Msg::Done(ClusterResult::Edit(Ok(EditReport::Done)).into()));
         assert!(matches!(effects[..], [Effect::Exit(Exit::Requested)]));
         assert_eq!(
             model.inputs.request.consents.remove,
@@ -308,7 +321,10 @@ fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
         );
     }
     let effects = enter(&mut answered(EditKind::Renew, "90"));
-    assert!(matches!(effects[..], [Effect::Job(Job::Edit(EditJob::Renew { days: 90 }))]));
+    assert!(matches!(
+        effects[..],
+        [Effect::Job(Job::Cluster(ClusterJob::Edit(EditJob::Renew { days: 90 })))]
+    ));
 }
 
 #[test]
@@ -335,13 +351,17 @@ fn a_wrong_answer_gets_one_sentence_and_writes_nothing() {
 fn after_a_failed_write_the_answers_apply_to_the_newest_file() {
     let mut model = adding();
     log_in(&mut model, Ok("n6"));
-    let effects =
-        update(&mut model, Msg::Done(JobResult::Edit(Err(JobError::new("it was changed")))));
-    assert!(matches!(effects[..], [Effect::Job(Job::Edit(EditJob::Read))]));
+    let effects = update(
+        &mut model,
+        Msg::Done(ClusterResult::Edit(Err(JobError::new("it was changed"))).into()),
+    );
+    assert!(matches!(effects[..], [Effect::Job(Job::Cluster(ClusterJob::Edit(EditJob::Read)))]));
     read_file(&mut model, &format!("# newer\n{SAMPLE}"));
     assert!(ui_text(&model).contains("✗ It was changed."));
     let effects = enter(&mut model);
-    let [Effect::Job(Job::Edit(EditJob::Write { after, .. }))] = effects.as_slice() else {
+    let [Effect::Job(Job::Cluster(ClusterJob::Edit(EditJob::Write { after, .. })))] =
+        effects.as_slice()
+    else {
         panic!("a job")
     };
     assert!(after.starts_with("# newer") && after.ends_with("\"n6\"\naddress = \"192.0.2.37\"\n"));
@@ -362,9 +382,9 @@ fn a_member_that_was_deleted_from_the_file_is_counted_and_can_be_removed() {
     type_text(&mut model, "icc-etcd-5");
     let effects = enter(&mut model);
     assert!(
-        matches!(&effects[..], [Effect::Job(Job::Edit(EditJob::Write { after, .. }))] if after == text)
+        matches!(&effects[..], [Effect::Job(Job::Cluster(ClusterJob::Edit(EditJob::Write { after, .. })))] if after == text)
     );
-    update(&mut model, Msg::Done(JobResult::Edit(Ok(EditReport::Done))));
+    update(&mut model, Msg::Done(ClusterResult::Edit(Ok(EditReport::Done)).into()));
     assert_eq!(model.inputs.request.consents.remove, ["icc-etcd-5"]);
 }
 
@@ -515,7 +535,9 @@ fn data_in_the_way_can_be_moved_aside_but_not_by_enter_alone() {
 
 #[expect(clippy::panic, reason = "fails the test")]
 fn written(effects: &[Effect]) -> (&str, &str, Option<&str>) {
-    let [Effect::Job(Job::Edit(EditJob::Write { before, after, new_member }))] = effects else {
+    let [Effect::Job(Job::Cluster(ClusterJob::Edit(EditJob::Write { before, after, new_member })))] =
+        effects
+    else {
         panic!("no edit")
     };
     (before, after, new_member.as_ref().map(quorate::cluster::MemberName::as_str))
@@ -523,7 +545,8 @@ fn written(effects: &[Effect]) -> (&str, &str, Option<&str>) {
 
 #[test]
 fn two_members_are_added_with_one_plan_or_not_at_all() {
-    let report = |model: &mut Model, report| update(model, Msg::Done(JobResult::Edit(report)));
+    let report =
+        |model: &mut Model, report| update(model, Msg::Done(ClusterResult::Edit(report).into()));
     for has_failed in [false, true] {
         let mut model = answered(EditKind::AddMember, "192.0.2.37, 192.0.2.38");
         let (first, second) =
@@ -595,7 +618,7 @@ fn the_arrows_or_a_name_select_the_member_to_remove() {
         type_text(&mut model, typed);
         assert!(!written(&enter(&mut model)).1.contains(&format!("\"{name}\"")));
         assert_shows(&model, &format!("▸ {name} "));
-        update(&mut model, Msg::Done(JobResult::Edit(Ok(EditReport::Done))));
+        update(&mut model, Msg::Done(ClusterResult::Edit(Ok(EditReport::Done)).into()));
         assert_eq!(model.inputs.request.consents.remove, [name]);
     }
 }

@@ -6,8 +6,12 @@ use quorate::{
     event::{Remedy, RunEvent, Step},
     logic::{record::Record, steps::Operation},
     ui::screen::{
-        Artifact, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId, RunCommand,
-        StepStatus, cluster::pages::cluster::failure::FailureAction, run::problems, update,
+        Effect, Exit, Job, JobError, Model, Msg, PageId, RunCommand, StepStatus,
+        cluster::{
+            ClusterJob, ClusterResult, jobs::Artifact, pages::cluster::failure::FailureAction,
+        },
+        run::problems,
+        update,
     },
 };
 
@@ -205,17 +209,20 @@ fn everything_is_taken_back_once_the_clusters_name_is_typed() {
 fn a_bundle_is_written_and_said_where() {
     let mut model = failure();
     let effects = crate::letter(&mut model, 'b');
-    assert!(matches!(effects.as_slice(), [Effect::Job(Job::SaveArtifact(Artifact::Bundle))]));
+    assert!(matches!(
+        effects.as_slice(),
+        [Effect::Job(Job::Cluster(ClusterJob::SaveArtifact(Artifact::Bundle)))]
+    ));
     let how = Ok("/home/ops/quorate-help-icc-etcd".to_owned());
     update(
         &mut model,
-        Msg::Done(JobResult::ArtifactSaved { artifact: Artifact::Bundle, result: how }),
+        Msg::Done(ClusterResult::ArtifactSaved { artifact: Artifact::Bundle, result: how }.into()),
     );
     assert!(ui_text(&model).contains("/home/ops/quorate-help-icc-etcd"), "{}", ui_text(&model));
     let how = Err(JobError::new("/home/ops: no space left"));
     update(
         &mut model,
-        Msg::Done(JobResult::ArtifactSaved { artifact: Artifact::Bundle, result: how }),
+        Msg::Done(ClusterResult::ArtifactSaved { artifact: Artifact::Bundle, result: how }.into()),
     );
     assert!(ui_text(&model).contains("not saved: /home/ops: no space left."));
 }

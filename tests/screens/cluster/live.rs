@@ -12,12 +12,14 @@ use quorate::{
     },
     runtime::{engine::etcd::RequestError, ssh::https::TlsFault},
     ui::screen::{
-        Artifact, Dialog, Effect, Exit, Job, JobResult, Model, Msg, RunMode,
+        Effect, Exit, Job, JobResult, Model, Msg, RunMode,
         cluster::{
+            ClusterJob, ClusterResult,
+            jobs::Artifact,
             live::repair_options::RepairOptions,
             pages::cluster::{ClusterAction, choices},
         },
-        lab::menu::MenuEntry,
+        lab::{LabDialog, menu::MenuEntry},
         update,
     },
 };
@@ -67,13 +69,16 @@ fn after(model: &mut Model, seconds: u64) -> Vec<Effect> {
 }
 
 fn report_status(model: &mut Model, down: &[usize]) {
-    assert!(matches!(after(model, 3).as_slice(), [Effect::Job(Job::Refresh)]));
+    assert!(matches!(after(model, 3).as_slice(), [Effect::Job(Job::Cluster(ClusterJob::Refresh))]));
     assert!(after(model, 3).is_empty(), "one question at a time");
     let status = status(model, down);
     let effects = update(model, Msg::Done(JobResult::Refreshed(Box::new(status))));
-    if effects.iter().any(|effect| matches!(effect, Effect::Job(Job::CheckRepair))) {
+    if effects
+        .iter()
+        .any(|effect| matches!(effect, Effect::Job(Job::Cluster(ClusterJob::CheckRepair))))
+    {
         let repair_options = RepairOptions { can_repair: true, ..RepairOptions::default() };
-        update(model, Msg::Done(JobResult::RepairChecked(repair_options)));
+        update(model, Msg::Done(ClusterResult::RepairChecked(repair_options).into()));
     }
 }
 
@@ -180,10 +185,8 @@ fn where_no_member_can_be_reached_from_here_nothing_is_claimed() {
 fn the_menu_of_faults_fits() {
     let mut model = result();
     (model.capabilities.exercises, model.capabilities.drill) = (true, true);
-    model.dialogs.push_front(Dialog::faults(
-        Course::built_in().exercises.iter().filter(|e| e.is_fault()),
-        true,
-    ));
+    model
+        .ask(LabDialog::faults(Course::built_in().exercises.iter().filter(|e| e.is_fault()), true));
     snapshot("live-break", model);
 }
 
@@ -200,11 +203,17 @@ fn certificates_that_end_soon_are_renewed_with_enter() {
     model.capabilities.renew = true;
     assert_eq!(choices(&model, &model.live).first(), Some(&ClusterAction::Fix(FixKind::Renew)));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Job(Job::SaveArtifact(Artifact::Certificates))]));
-    let kept = Msg::Done(JobResult::ArtifactSaved {
-        artifact: Artifact::Certificates,
-        result: Ok(String::new()),
-    });
+    assert!(matches!(
+        effects.as_slice(),
+        [Effect::Job(Job::Cluster(ClusterJob::SaveArtifact(Artifact::Certificates)))]
+    ));
+    let kept = Msg::Done(
+        ClusterResult::ArtifactSaved {
+            artifact: Artifact::Certificates,
+            result: Ok(String::new()),
+        }
+        .into(),
+    );
     assert!(matches!(update(&mut model, kept).as_slice(), [Effect::Exit(Exit::Repair)]));
 }
 
@@ -229,7 +238,10 @@ fn certificates_that_have_expired_everywhere_are_renewed_with_enter() {
     assert!(screen.contains("NO WRITES") && screen.contains("No client can connect"), "{screen}");
     assert!(screen.contains("▸ Renew certificates"), "{screen}");
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Job(Job::SaveArtifact(Artifact::Certificates))]));
+    assert!(matches!(
+        effects.as_slice(),
+        [Effect::Job(Job::Cluster(ClusterJob::SaveArtifact(Artifact::Certificates)))]
+    ));
 }
 
 /// The page explains a dead member that a check found, and updates once the member is back.

@@ -17,12 +17,17 @@ use quorate::{
     logic::{connect::Client, spec::Application},
     runtime::ssh::{connect::RootAccess, prompt::Reply},
     ui::screen::{
-        Choice, Context, Dialog, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId,
-        RunCommand, RunMode,
-        cluster::live::backups::{BackupJob, BackupReport},
+        Context, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId, RunCommand, RunMode,
+        cluster::{
+            ClusterDialog, ClusterJob, ClusterResult,
+            live::backups::{BackupJob, BackupReport},
+        },
+        frame::{Choice, SharedDialog},
         kit::outline::Control,
+        lab::LabResult,
+        run::RunDialog,
         update,
-        wizard::pages::import::job::ImportReport,
+        wizard::{WizardResult, pages::import::job::ImportReport},
     },
 };
 
@@ -123,10 +128,10 @@ fn needs_deliberate_choice(effect: &Effect) -> bool {
     match effect {
         Effect::Send(RunCommand::Drill(_) | RunCommand::Remedy { .. })
         | Effect::Exit(Exit::UndoAll | Exit::StartOver)
-        | Effect::Job(Job::Connect(_))
+        | Effect::Job(Job::Cluster(ClusterJob::Connect(_)))
         | Effect::Reply { reply: Reply::Yes, .. } => true,
         Effect::Send(command) => command.is_approval(),
-        Effect::Job(Job::Backup(job)) => matches!(job, BackupJob::Rehearse(_)),
+        Effect::Job(Job::Cluster(ClusterJob::Backup(job))) => matches!(job, BackupJob::Rehearse(_)),
         _ => false,
     }
 }
@@ -166,22 +171,27 @@ fn late_results(model: &Model) -> Vec<Msg> {
 
     let mut results = vec![
         JobResult::PathCompleted { prefix: "/earlier".to_owned(), completion },
-        JobResult::ApplicationsChecked(Some(Vec::new())),
-        JobResult::ConnectionsListed(Ok(connections.into())),
-        JobResult::FirewallsRead(Vec::new()),
-        JobResult::Backup(Box::new(BackupReport::Listed { status: listing(), now_unix: NOW })),
-        JobResult::Backup(Box::new(BackupReport::Finished(Err(JobError::new("late"))))),
-        JobResult::Edit(Err(JobError::new("late"))),
-        JobResult::Import(ImportReport::Failed(JobError::new("late"))),
-        JobResult::CsrsWritten(Err(JobError::new("late"))),
-        JobResult::ReportWritten(Err(JobError::new("late"))),
+        JobResult::Cluster(ClusterResult::ApplicationsChecked(Some(Vec::new()))),
+        JobResult::Cluster(ClusterResult::ConnectionsListed(Ok(connections.into()))),
+        JobResult::Cluster(ClusterResult::FirewallsRead(Vec::new())),
+        JobResult::Cluster(ClusterResult::Backup(Box::new(BackupReport::Listed {
+            status: listing(),
+            now_unix: NOW,
+        }))),
+        JobResult::Cluster(ClusterResult::Backup(Box::new(BackupReport::Finished(Err(
+            JobError::new("late"),
+        ))))),
+        JobResult::Cluster(ClusterResult::Edit(Err(JobError::new("late")))),
+        JobResult::Wizard(WizardResult::Import(ImportReport::Failed(JobError::new("late")))),
+        JobResult::Wizard(WizardResult::CsrsWritten(Err(JobError::new("late")))),
+        JobResult::Lab(LabResult::ReportWritten(Err(JobError::new("late")))),
     ];
     // The last login would end the page that asks for it.
     for address in model.answers.nodes.logins.keys().skip(1) {
-        results.push(JobResult::LoginFinished {
+        results.push(JobResult::Wizard(WizardResult::LoginFinished {
             address: *address,
             login: logged_in(RootAccess::Sudo, 5, None),
-        });
+        }));
     }
 
     let mut messages: Vec<_> = results.into_iter().map(Msg::Done).collect();
@@ -366,31 +376,31 @@ fn a_password_on_a_question_without_fields_does_nothing() {
 #[test]
 fn a_dialog_takes_yes_and_no_but_no_other_word() {
     for (typed, selected) in [
-        ("y", Choice::StartRun),
-        ("YES", Choice::StartRun),
-        ("j", Choice::StartRun),
-        ("j ", Choice::StartRun),
-        ("yes ", Choice::StartRun),
-        ("no", Choice::Cancel),
-        ("yn", Choice::Cancel),
-        ("ny", Choice::Cancel),
-        ("yesterday", Choice::Cancel),
-        ("jenny", Choice::Cancel),
-        ("change", Choice::Cancel),
-        ("2", Choice::Cancel),
+        ("y", Choice::change("Change them")),
+        ("YES", Choice::change("Change them")),
+        ("j", Choice::change("Change them")),
+        ("j ", Choice::change("Change them")),
+        ("yes ", Choice::change("Change them")),
+        ("no", Choice::cancel()),
+        ("yn", Choice::cancel()),
+        ("ny", Choice::cancel()),
+        ("yesterday", Choice::cancel()),
+        ("jenny", Choice::cancel()),
+        ("change", Choice::cancel()),
+        ("2", Choice::cancel()),
     ] {
         let mut model = model_at(HEALTHY, 500);
-        model.dialogs.push_front(Dialog::start_run());
+        model.ask(RunDialog::Start);
         type_text(&mut model, typed);
-        let dialog = &model.dialogs[0];
-        assert_eq!(dialog.choices()[dialog.selected()], selected, "{typed}");
+        let (open, view) = model.dialog().expect("a dialog");
+        assert_eq!(view.choices()[open.selected], selected, "{typed}");
     }
 }
 
 #[test]
 fn ctrl_c_only_cancels_a_confirmation_and_ctrl_l_redraws() {
     let mut model = model_at(HEALTHY, 500);
-    model.dialogs.push_front(Dialog::undo_all("prod".to_owned()));
+    model.ask(ClusterDialog::UndoAll("prod".to_owned()));
     assert!(matches!(update(&mut model, ctrl('l'))[..], [Effect::Redraw]));
     assert!(update(&mut model, ctrl('c')).is_empty() && model.dialogs.is_empty());
 }
@@ -402,7 +412,7 @@ fn a_dialog_leaves_the_page_beside_it_intact() {
     };
     let mut model = model_at(HEALTHY, 3000);
     let before = edges(&model);
-    model.dialogs.push_front(Dialog::stop());
+    model.ask(SharedDialog::Stop);
     assert_eq!(edges(&model), before);
 }
 

@@ -5,7 +5,10 @@ use std::time::Duration;
 use crossterm::event::{
     KeyCode, KeyModifiers, MouseButton::Left, MouseEvent, MouseEventKind as Kind,
 };
-use quorate::ui::screen::{Dialog, Effect, Model, Msg, Overlay, PageId, RunMode, update};
+use quorate::ui::screen::{
+    Effect, Model, Msg, Overlay, PageId, RunMode, cluster::ClusterDialog, frame::SharedDialog,
+    model::dialogs::Dialog, run::RunDialog, update,
+};
 
 use super::{
     legibility::{frame, text},
@@ -105,15 +108,16 @@ fn a_click_keeps_what_was_typed_chooses_a_value_and_presses_the_button() {
 
 #[test]
 fn no_click_confirms_a_dialog_or_changes_a_live_machine() {
-    let with = |dialog, mut model: Model| {
-        model.dialogs.push_front(dialog);
+    let with = |dialog: Dialog, mut model: Model| {
+        model.ask(dialog);
         model
     };
-    let mut typed = with(Dialog::undo_all("x".to_owned()), model_at(NO_PACKAGES, u64::MAX));
+    let mut typed =
+        with(ClusterDialog::UndoAll("x".to_owned()).into(), model_at(NO_PACKAGES, u64::MAX));
     key(&mut typed, KeyCode::Char('x'));
     let cases = vec![
-        (with(Dialog::start_run(), model_at(NO_PACKAGES, 500)), "Change them"),
-        (with(Dialog::stop(), model_at(HEALTHY, 3000)), "Stop now"),
+        (with(RunDialog::Start.into(), model_at(NO_PACKAGES, 500)), "Change them"),
+        (with(SharedDialog::Stop.into(), model_at(HEALTHY, 3000)), "Stop now"),
         (typed, "Enter undo"),
         (play(HEALTHY, TO_CERTIFICATES, 500), "Run all remaining"),
         (drill(8_000), "Stop icc-etcd"),

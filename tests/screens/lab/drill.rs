@@ -7,11 +7,13 @@ use quorate::{
     event::{Ended, RunEvent, Step, drill::Drilled},
     logic::record::Record,
     ui::screen::{
-        Dialog, DrillStep, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId,
-        ReplaySource, RunCommand, RunMode,
+        DrillStep, Effect, Exit, Job, JobError, Model, Msg, PageId, ReplaySource, RunCommand,
+        RunMode,
         cluster::pages::cluster,
         exit_summary,
+        frame::dialog::Input,
         lab::{
+            LabJob, LabResult,
             menu::MenuEntry,
             pages::drill::{DrillAction, choices},
         },
@@ -147,7 +149,7 @@ fn what_the_drill_asks_for() {
 #[test]
 fn a_third_one_wants_its_name() {
     let mut model = third_stop_dialog();
-    assert!(matches!(model.dialogs.front(), Some(Dialog::Input { .. })));
+    assert!(model.dialog().is_some_and(|(_, view)| matches!(view.input, Input::Name { .. })));
     "icc-etcd-3".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
     assert!(enter(&mut model).is_empty(), "another name");
     assert!(model.notice.is_some() && !model.dialogs.is_empty());
@@ -229,13 +231,13 @@ fn the_run_once_more_and_back() {
 fn a_report_is_written_and_where_is_said() {
     let mut model = result();
     crate::select_entry(&mut model, "Report");
-    assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Report)]));
+    assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Lab(LabJob::Report))]));
     let saved = SavedReport {
         path: "/root/quorate-report-1.md".into(),
         unanswered: Some(7),
         lacks_name: false,
     };
-    update(&mut model, Msg::Done(JobResult::ReportWritten(Ok(saved))));
+    update(&mut model, Msg::Done(LabResult::ReportWritten(Ok(saved)).into()));
     assert!(
         draw(&model, 80, 24)
             .backend()

@@ -12,7 +12,8 @@ use quorate::{
             report,
         },
         screen::{
-            Context, Effect, Job, JobError, JobResult, Model, Msg, PageId, RunCommand, RunMode,
+            Context, Effect, Job, JobError, Model, Msg, PageId, RunCommand, RunMode,
+            lab::{LabJob, LabResult},
             update,
         },
     },
@@ -61,7 +62,7 @@ impl Lab {
             let entries = match effect {
                 Effect::Send(RunCommand::Record(entries)) => entries,
                 Effect::Send(RunCommand::RecordView(view)) => vec![RunEvent::Looked(view).into()],
-                Effect::Job(Job::Observe { script, .. }) => {
+                Effect::Job(Job::Lab(LabJob::Observe { script, .. })) => {
                     self.scripts.push(script.text);
                     continue;
                 }
@@ -103,7 +104,9 @@ impl Lab {
 
     fn answer_script(&mut self, output: Result<&str, &str>) {
         assert!(self.scripts.pop().is_some(), "no script has run");
-        self.send(Msg::Done(JobResult::Observed(output.map(Into::into).map_err(JobError::new))));
+        self.send(Msg::Done(
+            LabResult::Observed(output.map(Into::into).map_err(JobError::new)).into(),
+        ));
     }
 
     #[track_caller]

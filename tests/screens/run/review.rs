@@ -15,8 +15,10 @@ use quorate::{
         survey::Facts,
     },
     ui::screen::{
-        Artifact, Effect, Exit, Job, JobError, JobResult, Model, Msg, OpenedFrom, PageId,
-        RunCommand, RunMode, exit_summary, update,
+        Effect, Exit, Job, JobError, Model, Msg, OpenedFrom, PageId, RunCommand, RunMode,
+        exit_summary,
+        run::{RunJob, RunResult},
+        update,
     },
 };
 
@@ -136,27 +138,18 @@ fn saved_for_the_ticket() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
     crate::select_entry(&mut model, "Save the plan");
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::Job(Job::SaveArtifact(Artifact::Plan { number, text }))] = effects.as_slice()
-    else {
+    let [Effect::Job(Job::Run(RunJob::SavePlan { number, text }))] = effects.as_slice() else {
         panic!("it is saved");
     };
     assert!(text.contains(&format!("quorate up icc-etcd --plan {number}")), "{text}");
     assert_snapshot!("ticket", text.replace(number, "7f3a-19c2"));
-    let keep = Artifact::Plan { number: number.clone(), text: text.clone() };
     // If saving fails, the page stays open and shows the error.
     let how = Err(JobError::new("there is another"));
-    assert!(
-        update(
-            &mut model,
-            Msg::Done(JobResult::ArtifactSaved { artifact: keep.clone(), result: how })
-        )
-        .is_empty()
-    );
+    assert!(update(&mut model, Msg::Done(RunResult::PlanSaved(how).into())).is_empty());
     let shown = draw(&model, 80, 24).backend().to_string();
     assert!(shown.contains("Not saved: there is another."), "{shown}");
     let how = Ok("/home/ops/icc-etcd/plan.txt".to_owned());
-    let effects =
-        update(&mut model, Msg::Done(JobResult::ArtifactSaved { artifact: keep, result: how }));
+    let effects = update(&mut model, Msg::Done(RunResult::PlanSaved(how).into()));
     assert!(matches!(
         effects.as_slice(),
         [Effect::Send(RunCommand::Stop { at_once: false }), Effect::Exit(Exit::Saved)]

@@ -15,8 +15,11 @@ use quorate::{
         ssh_config::UserSource,
     },
     ui::screen::{
-        Computer, Context, Effect, Job, JobResult, Model, Msg, PageId, update,
-        wizard::answers::nodes::{LoginResult, LoginStage},
+        Computer, Context, Effect, Job, Model, Msg, PageId, update,
+        wizard::{
+            WizardJob, WizardResult,
+            answers::nodes::{LoginResult, LoginStage},
+        },
     },
 };
 
@@ -73,7 +76,9 @@ fn replies(effects: &[Effect]) -> Vec<String> {
 /// The user of each login that is started.
 fn login_users(effects: &[Effect]) -> Vec<Option<&str>> {
     let users = effects.iter().filter_map(|effect| match effect {
-        Effect::Job(Job::TryLogin(request)) => Some(request.cluster.login.user.as_deref()),
+        Effect::Job(Job::Wizard(WizardJob::TryLogin(request))) => {
+            Some(request.cluster.login.user.as_deref())
+        }
         _ => None,
     });
     users.collect()
@@ -119,7 +124,10 @@ fn show_known_key(model: &mut Model, machine: usize) -> Vec<String> {
 }
 
 fn finish(model: &mut Model, machine: usize, login: LoginResult) -> Vec<Effect> {
-    update(model, Msg::Done(JobResult::LoginFinished { address: address(machine), login }))
+    update(
+        model,
+        Msg::Done(WizardResult::LoginFinished { address: address(machine), login }.into()),
+    )
 }
 
 fn fail(model: &mut Model, machine: usize, stage: LoginStage) -> Vec<Effect> {

@@ -14,7 +14,10 @@ use quorate::{
     },
     ui::screen::{
         Effect, Job, JobError, JobResult, Model, Msg, PageId, update,
-        wizard::answers::certificates::{Folder, source},
+        wizard::{
+            WizardJob, WizardResult,
+            answers::certificates::{Folder, source},
+        },
     },
 };
 
@@ -39,7 +42,7 @@ fn name(model: &mut Model, folder: &str) -> FolderRequest {
     effects
         .into_iter()
         .find_map(|effect| match effect {
-            Effect::Job(Job::ReadFolder(wanted)) => Some(*wanted),
+            Effect::Job(Job::Wizard(WizardJob::ReadFolder(wanted))) => Some(*wanted),
             _ => None,
         })
         .expect("the folder is read")
@@ -83,7 +86,10 @@ fn read(wanted: &FolderRequest, files: &[File]) -> FolderContents {
 
 fn deliver_result(model: &mut Model, wanted: FolderRequest, how: Result<FolderContents, &str>) {
     let how = how.map(Box::new).map_err(JobError::new);
-    update(model, Msg::Done(JobResult::FolderRead { request: Box::new(wanted), result: how }));
+    update(
+        model,
+        Msg::Done(WizardResult::FolderRead { request: Box::new(wanted), result: how }.into()),
+    );
 }
 
 /// The page with the company's folder read.
@@ -129,8 +135,11 @@ pub(crate) fn requested() -> Model {
     let mut model = page();
     key(&mut model, KeyCode::End);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects[..], [Effect::Job(Job::WriteCsrs { .. })]));
-    update(&mut model, Msg::Done(JobResult::CsrsWritten(Ok("./icc-etcd/requests".into()))));
+    assert!(matches!(effects[..], [Effect::Job(Job::Wizard(WizardJob::WriteCsrs { .. }))]));
+    update(
+        &mut model,
+        Msg::Done(WizardResult::CsrsWritten(Ok("./icc-etcd/requests".into())).into()),
+    );
     model
 }
 
@@ -150,7 +159,7 @@ fn text_on_the_list_is_the_folder() {
         assert_eq!(name(&mut page(), folder).folder, folder);
         let pasted = update(&mut page(), Msg::Paste(format!("{folder}\n")));
         assert!(
-            matches!(&pasted[..], [Effect::Job(Job::ReadFolder(read))] if read.folder == folder)
+            matches!(&pasted[..], [Effect::Job(Job::Wizard(WizardJob::ReadFolder(read)))] if read.folder == folder)
         );
     }
 }
@@ -226,7 +235,7 @@ fn what_is_wrong_keeps_one_here() {
     // The files were replaced.
     type_text(&mut model, "\t\t\t");
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::Job(Job::ReadFolder(wanted))] = effects.as_slice() else {
+    let [Effect::Job(Job::Wizard(WizardJob::ReadFolder(wanted)))] = effects.as_slice() else {
         panic!("it is read again")
     };
     let wanted = (**wanted).clone();
@@ -271,9 +280,12 @@ fn a_request_asks_for_what_lacks() {
     let asked: Vec<(&Cluster, _, _)> = effects
         .iter()
         .filter_map(|effect| match effect {
-            Effect::Job(Job::WriteCsrs { cluster, members, problems: troubles, .. }) => {
-                Some((&**cluster, members.clone(), troubles.clone()))
-            }
+            Effect::Job(Job::Wizard(WizardJob::WriteCsrs {
+                cluster,
+                members,
+                problems: troubles,
+                ..
+            })) => Some((&**cluster, members.clone(), troubles.clone())),
             _ => None,
         })
         .collect();
@@ -281,7 +293,10 @@ fn a_request_asks_for_what_lacks() {
     assert_eq!(cluster.members.len(), 5);
     assert_eq!(members.iter().map(ToString::to_string).collect::<Vec<_>>(), ["icc-etcd-4"]);
     assert!(troubles.iter().any(|says| says.contains("not for 198.18.30.35")), "{troubles:?}");
-    update(&mut model, Msg::Done(JobResult::CsrsWritten(Ok("./icc-etcd/requests".into()))));
+    update(
+        &mut model,
+        Msg::Done(WizardResult::CsrsWritten(Ok("./icc-etcd/requests".into())).into()),
+    );
     assert!(ui_text(&model).contains("./icc-etcd/requests"), "{}", ui_text(&model));
 }
 

@@ -10,12 +10,18 @@ use quorate::{
         survey::{firewall::Firewall, firewall_survey::FirewallSurvey},
     },
     ui::screen::{
-        Effect, Job, JobError, JobResult, MenuItem, Model, Msg, PageId, update,
-        wizard::answers::{
-            clients,
-            draft::Draft,
-            etcd::{Purpose, Setting},
-            nodes::{LoginResult, SshRoute},
+        Effect, Job, JobError, Model, Msg, PageId,
+        cluster::{ClusterJob, ClusterResult},
+        update,
+        wizard::{
+            WizardJob, WizardResult,
+            answers::{
+                clients,
+                draft::Draft,
+                etcd::{Purpose, Setting},
+                nodes::{LoginResult, SshRoute},
+            },
+            pages::welcome::MenuItem,
         },
     },
 };
@@ -73,7 +79,7 @@ fn list<T: ToString>(networks: &BTreeSet<T>) -> String {
 /// Presses Enter until the file is saved, and returns the clients in its `[firewall]`.
 fn saved_clients(model: &mut Model) -> Option<String> {
     let saved = (0..3).flat_map(|_| enter(model)).find_map(|effect| match effect {
-        Effect::Job(Job::Save { answers, .. }) => Some(answers),
+        Effect::Job(Job::Wizard(WizardJob::Save { answers, .. })) => Some(answers),
         _ => None,
     });
     saved.expect("a saved file").firewall.map(|policy| list(&policy.clients))
@@ -117,7 +123,7 @@ fn a_mistake_is_shown_whole_on_its_own_page_and_nothing_is_saved() {
 
     let mut model = answered();
     let exists = SaveError::Exists { file: "cluster.toml".to_owned() };
-    update(&mut model, Msg::Done(JobResult::Saved(Err(exists))));
+    update(&mut model, Msg::Done(WizardResult::Saved(Err(exists)).into()));
     enter(&mut model);
     assert_shows(&model, "▸ Saved in");
 }
@@ -153,7 +159,7 @@ fn spec(text: &str) -> Spec {
 
 fn read_firewalls(model: &mut Model, answer: Result<&str, &str>) {
     let answer = answer.map(FirewallSurvey::parse).map_err(JobError::new);
-    update(model, Msg::Done(JobResult::FirewallsRead(vec![answer])));
+    update(model, Msg::Done(ClusterResult::FirewallsRead(vec![answer]).into()));
 }
 
 /// The Connect page with Patroni selected. The nodes have ufw, with these further lines.
@@ -180,7 +186,7 @@ fn open_edit(model: &mut Model, file: &str, answers: &str) {
 /// Submits the answers, and returns the edited file.
 fn edited(model: &mut Model) -> Spec {
     let after = enter(model).into_iter().find_map(|effect| match effect {
-        Effect::Job(Job::Edit(EditJob::Write { after, .. })) => Some(after),
+        Effect::Job(Job::Cluster(ClusterJob::Edit(EditJob::Write { after, .. }))) => Some(after),
         _ => None,
     });
     assert!(after.is_some(), "{}", ui_text(model));
@@ -327,5 +333,5 @@ fn enter_passes_the_addresses_to_remove_and_leads_to_the_plan() {
     let screen = crate::ui_text(&model);
     assert!(screen.contains("▸ Remove") && screen.contains("Enter see the plan"), "{screen}");
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects[..], [Effect::Job(Job::Edit(_))]));
+    assert!(matches!(effects[..], [Effect::Job(Job::Cluster(ClusterJob::Edit(_)))]));
 }

@@ -4,8 +4,14 @@ use crossterm::event::KeyCode;
 use quorate::{
     app::importing::{FoundCluster, SavedCluster},
     ui::screen::{
-        Effect, Exit, Job, JobError, JobResult, MenuItem, Model, Msg, PageId, update,
-        wizard::pages::import::job::{ImportJob, ImportReport},
+        Effect, Exit, Job, JobError, Model, Msg, PageId, update,
+        wizard::{
+            Outcome, WizardJob, WizardResult,
+            pages::{
+                import::job::{ImportJob, ImportReport},
+                welcome::MenuItem,
+            },
+        },
     },
 };
 
@@ -24,7 +30,9 @@ pub(crate) fn asking() -> Model {
 fn job(model: &mut Model) -> ImportJob {
     let effects = enter(model);
     let job = match effects.as_slice() {
-        [Effect::AcceptPrompts(true), Effect::Job(Job::Import(job))] => Some(job.clone()),
+        [Effect::AcceptPrompts(true), Effect::Job(Job::Wizard(WizardJob::Import(job)))] => {
+            Some(job.clone())
+        }
         _ => None,
     };
     job.expect("a job that may prompt")
@@ -44,7 +52,7 @@ pub(crate) fn found() -> Model {
         file: include_str!("../../fixtures/0.3-dev/imported/cluster.toml").to_owned(),
         key_question: Some("`status` needs the private key /tls/peer.key from n1.".to_owned()),
     };
-    update(&mut model, Msg::Done(JobResult::Import(ImportReport::Found(found))));
+    update(&mut model, Msg::Done(WizardResult::Import(ImportReport::Found(found)).into()));
     model
 }
 
@@ -65,9 +73,10 @@ fn after_a_failure_the_machine_is_corrected_and_back_forgets_nothing() {
     job(&mut model);
     update(
         &mut model,
-        Msg::Done(JobResult::Import(ImportReport::Failed(JobError::new(
-            "no etcd is running on n1",
-        )))),
+        Msg::Done(
+            WizardResult::Import(ImportReport::Failed(JobError::new("no etcd is running on n1")))
+                .into(),
+        ),
     );
     assert!(ui_text(&model).contains("✗ No etcd is running on n1."));
     key(&mut model, KeyCode::Backspace);
@@ -82,7 +91,7 @@ fn after_a_failure_the_machine_is_corrected_and_back_forgets_nothing() {
 }
 
 fn report(model: &mut Model, report: ImportReport) -> Vec<Effect> {
-    update(model, Msg::Done(JobResult::Import(report)))
+    update(model, Msg::Done(WizardResult::Import(report).into()))
 }
 
 pub(crate) fn saved(can_open: bool) -> Model {
@@ -95,20 +104,20 @@ pub(crate) fn saved(can_open: bool) -> Model {
         can_open,
     };
     let effects = report(&mut model, ImportReport::Saved(saved));
-    assert_eq!(matches!(effects[..], [.., Effect::Exit(Exit::MenuChoice)]), can_open);
+    assert_eq!(matches!(effects[..], [.., Effect::Exit(Exit::Done)]), can_open);
     model
 }
 
 #[test]
 fn the_cluster_page_opens_only_if_the_members_answer() {
     let model = saved(true);
-    assert_eq!(model.answers.menu_choice, Some(MenuItem::Imported("/prod/cluster.toml".into())));
+    assert_eq!(model.answers.outcome, Some(Outcome::Imported("/prod/cluster.toml".into())));
     assert_eq!(model.page, PageId::Welcome);
 
     let mut model = saved(false);
     assert!(ui_text(&model).contains("`backup` works."));
     enter(&mut model);
-    assert_eq!((model.page, &model.answers.menu_choice), (PageId::Welcome, &None));
+    assert_eq!((model.page, &model.answers.outcome), (PageId::Welcome, &None));
 }
 
 pub(crate) fn existing() -> Model {
@@ -123,8 +132,8 @@ pub(crate) fn existing() -> Model {
 fn a_folder_that_has_a_cluster_is_opened_or_exchanged() {
     snapshot("import-exists", existing());
     let mut model = existing();
-    assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::MenuChoice)]));
-    assert_eq!(model.answers.menu_choice, Some(MenuItem::Imported("/prod/cluster.toml".into())));
+    assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Done)]));
+    assert_eq!(model.answers.outcome, Some(Outcome::Imported("/prod/cluster.toml".into())));
 
     let mut model = existing();
     type_text(&mut model, "no\nqa");

@@ -6,8 +6,12 @@ use crossterm::event::KeyCode;
 use quorate::{
     app::new_cluster::{self, NewCluster, SaveError},
     ui::screen::{
-        Effect, Exit, Job, JobResult, MenuItem, Model, Msg, OpenedFrom, PageId, update,
-        wizard::answers::{draft::Draft, etcd::Setting},
+        Effect, Exit, Job, Model, Msg, OpenedFrom, PageId, update,
+        wizard::{
+            Outcome, WizardJob, WizardResult,
+            answers::{draft::Draft, etcd::Setting},
+            pages::welcome::MenuItem,
+        },
     },
 };
 
@@ -55,7 +59,9 @@ fn the_wizard_ends_in_a_cluster_file() {
     assert_eq!(Draft::unless_empty(&model, &model.answers), answered, "back loses nothing");
 
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::Job(Job::Save { answers: made, move_aside: false })] = effects.as_slice() else {
+    let [Effect::Job(Job::Wizard(WizardJob::Save { answers: made, move_aside: false }))] =
+        effects.as_slice()
+    else {
         panic!("not saved")
     };
     let NewCluster { cluster, source, .. } = made.as_ref();
@@ -65,21 +71,24 @@ fn the_wizard_ends_in_a_cluster_file() {
     );
     // The file exists. The dialog defaults to keeping it, and opens again on the next attempt.
     let exists = || SaveError::Exists { file: "/home/ops/icc-etcd/cluster.toml".to_owned() };
-    update(&mut model, Msg::Done(JobResult::Saved(Err(exists()))));
+    update(&mut model, Msg::Done(WizardResult::Saved(Err(exists())).into()));
     assert_snapshot!("etcd-aside", draw(&model, 80, 24).backend());
     key(&mut model, KeyCode::Enter);
     assert!(ui_text(&model).contains("▸ Saved in"), "{}", ui_text(&model));
     key(&mut model, KeyCode::Esc);
-    update(&mut model, Msg::Done(JobResult::Saved(Err(exists()))));
+    update(&mut model, Msg::Done(WizardResult::Saved(Err(exists())).into()));
     key(&mut model, KeyCode::Down);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Job(Job::Save { move_aside: true, .. })]));
+    assert!(matches!(
+        effects.as_slice(),
+        [Effect::Job(Job::Wizard(WizardJob::Save { move_aside: true, .. }))]
+    ));
     let effects = update(
         &mut model,
-        Msg::Done(JobResult::Saved(Ok("/home/ops/icc-etcd/cluster.toml".into()))),
+        Msg::Done(WizardResult::Saved(Ok("/home/ops/icc-etcd/cluster.toml".into())).into()),
     );
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
-    assert!(matches!(model.answers.menu_choice, Some(MenuItem::NewCluster(_))));
+    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Done)]));
+    assert!(matches!(model.answers.outcome, Some(Outcome::NewCluster(_))));
 }
 
 /// An unfinished wizard is offered again, with exactly the answers given.
@@ -101,7 +110,10 @@ fn answers_outlive_the_wizard() {
     let effects = update(&mut again, Msg::Key(KeyCode::Enter.into()));
     assert_eq!(again.page, PageId::Etcd);
     assert_eq!(Draft::unless_empty(&again, &again.answers), Some(draft));
-    let tried = effects.iter().filter(|e| matches!(e, Effect::Job(Job::TryLogin(_)))).count();
+    let tried = effects
+        .iter()
+        .filter(|e| matches!(e, Effect::Job(Job::Wizard(WizardJob::TryLogin(_)))))
+        .count();
     assert_eq!(tried, 5, "every row is tried again");
 }
 

@@ -14,10 +14,13 @@ use quorate::{
         ssh::connect::RootAccess,
     },
     ui::screen::{
-        Effect, Job, JobError, JobResult, Model, Msg, PageId, update,
-        wizard::answers::{
-            draft::Draft,
-            nodes::{LoginResult, LoginStage},
+        Effect, Job, JobError, Model, Msg, PageId, update,
+        wizard::{
+            WizardJob, WizardResult,
+            answers::{
+                draft::Draft,
+                nodes::{LoginResult, LoginStage},
+            },
         },
     },
 };
@@ -50,14 +53,17 @@ fn waiting() -> Model {
 fn finish_logins(model: &mut Model, login: &LoginResult) -> Vec<Effect> {
     let finish = |n| {
         let address = format!("192.0.2.{n}").parse().expect("an address");
-        update(model, Msg::Done(JobResult::LoginFinished { address, login: login.clone() }))
+        update(
+            model,
+            Msg::Done(WizardResult::LoginFinished { address, login: login.clone() }.into()),
+        )
     };
     (1..=5).flat_map(finish).collect()
 }
 
 fn search_request(effects: Vec<Effect>) -> SearchRequest {
     let request = effects.into_iter().find_map(|effect| match effect {
-        Effect::Job(Job::SearchNodes(request)) => Some(*request),
+        Effect::Job(Job::Wizard(WizardJob::SearchNodes(request))) => Some(*request),
         _ => None,
     });
     request.expect("a search")
@@ -70,7 +76,7 @@ fn log_in(model: &mut Model) -> SearchRequest {
 fn deliver(model: &mut Model, request: &SearchRequest, offers: Vec<Offer>) {
     let result = SearchResult { offers, searched: request.nodes.clone() };
     let request = Box::new(request.clone());
-    update(model, Msg::Done(JobResult::NodesSearched { request, result }));
+    update(model, Msg::Done(WizardResult::NodesSearched { request, result }.into()));
 }
 
 /// The lab's files on every node, valid for a year and for the first `addresses`.
@@ -135,7 +141,7 @@ pub(crate) fn rejected() -> Model {
 fn save(model: &mut Model, keys: &[KeyCode]) -> NewCluster {
     press(model, keys);
     let answers = press(model, &[Enter]).into_iter().find_map(|effect| match effect {
-        Effect::Job(Job::Save { answers, .. }) => Some(*answers),
+        Effect::Job(Job::Wizard(WizardJob::Save { answers, .. })) => Some(*answers),
         _ => None,
     });
     answers.expect("it is saved")
@@ -222,10 +228,14 @@ fn a_folder_can_be_on_one_node_or_on_all() {
     let mut model = page_with(|_| Vec::new());
     assert_shows(&model, "The machines have none.");
     let effect = update(&mut model, Msg::Paste("/srv/tls".to_owned())).pop();
-    let Some(Effect::Job(Job::ReadFolder(request))) = effect else { panic!("not read") };
+    let Some(Effect::Job(Job::Wizard(WizardJob::ReadFolder(request)))) = effect else {
+        panic!("not read")
+    };
     let result = Err(JobError::new("No folder /srv/tls."));
-    let request =
-        search_request(update(&mut model, Msg::Done(JobResult::FolderRead { request, result })));
+    let request = search_request(update(
+        &mut model,
+        Msg::Done(WizardResult::FolderRead { request, result }.into()),
+    ));
     assert_eq!((request.nodes.len(), request.folder.as_deref()), (5, Some("/srv/tls")));
     deliver(&mut model, &request, vec![good(&request)]);
     assert!(matches!(save(&mut model, &[Enter]).source, Source::OnNodes(_)));

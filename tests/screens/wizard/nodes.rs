@@ -6,11 +6,15 @@ use quorate::{
     logic::{machine_list::parse_machine, survey::Facts},
     runtime::ssh::connect::RootAccess,
     ui::screen::{
-        Context, Effect, Job, JobProgress, JobResult, MenuItem, Model, Msg, PageId, update,
-        wizard::answers::{
-            draft::Draft,
-            etcd,
-            nodes::{LoginResult, LoginStage, SshRoute},
+        Context, Effect, Job, Model, Msg, PageId, update,
+        wizard::{
+            WizardJob, WizardProgress, WizardResult,
+            answers::{
+                draft::Draft,
+                etcd,
+                nodes::{LoginResult, LoginStage, SshRoute},
+            },
+            pages::welcome::MenuItem,
         },
     },
 };
@@ -78,12 +82,12 @@ fn resolve(model: &mut Model, line: &str, address: &str) {
         address: address.parse().ok(),
         ..SshRoute::default()
     };
-    update(model, Msg::Progress(JobProgress::RouteResolved { machine, route }));
+    update(model, Msg::Progress(WizardProgress::RouteResolved { machine, route }.into()));
 }
 
 fn finish(model: &mut Model, address: &str, login: LoginResult) {
     let address = address.parse().expect("an address");
-    update(model, Msg::Done(JobResult::LoginFinished { address, login }));
+    update(model, Msg::Done(WizardResult::LoginFinished { address, login }.into()));
 }
 
 fn log_in(model: &mut Model, address: &str, hostname: &str) {
@@ -231,13 +235,18 @@ fn a_late_result_changes_no_text_and_no_other_machine() {
 fn a_changed_or_failed_row_is_tried_again() {
     let mut model = typed("192.0.2.1:222\n");
     let effects = press(&mut model, "↑2\n");
-    assert!(matches!(&effects[..], [Effect::CancelLogins, Effect::Job(Job::TryLogin(request))]
-        if request.machine.login.port == Some(2222)));
+    assert!(
+        matches!(&effects[..], [Effect::CancelLogins, Effect::Job(Job::Wizard(WizardJob::TryLogin(request)))]
+        if request.machine.login.port == Some(2222))
+    );
 
     fail(&mut model, "192.0.2.1", LoginStage::Connect);
     assert_shows(&model, "✗ 192.0.2.1 refused the connection.");
     assert!(press(&mut model, "↑↓↑").is_empty());
-    assert!(matches!(press(&mut model, "\n")[..], [Effect::Job(Job::TryLogin(_))]));
+    assert!(matches!(
+        press(&mut model, "\n")[..],
+        [Effect::Job(Job::Wizard(WizardJob::TryLogin(_)))]
+    ));
 }
 
 #[test]

@@ -10,8 +10,8 @@ use quorate::{
     },
     runtime::ssh::connect::RootAccess,
     ui::screen::{
-        Effect, Job, JobResult, MenuItem, Model, Msg, PageId, update,
-        wizard::answers::etcd::Setting,
+        Effect, Job, Model, Msg, PageId, update,
+        wizard::{WizardJob, WizardResult, answers::etcd::Setting, pages::welcome::MenuItem},
     },
 };
 
@@ -47,7 +47,7 @@ pub(crate) fn mistyped() -> Model {
 #[track_caller]
 fn saved(model: &mut Model) -> NewCluster {
     let answers = match update(model, Msg::Key(Enter.into())).pop() {
-        Some(Effect::Job(Job::Save { answers, .. })) => Some(*answers),
+        Some(Effect::Job(Job::Wizard(WizardJob::Save { answers, .. }))) => Some(*answers),
         _ => None,
     };
     answers.expect("it is saved")
@@ -56,7 +56,7 @@ fn saved(model: &mut Model) -> NewCluster {
 fn survey(model: &mut Model, address: &str, facts: Box<Facts>) {
     let address = address.parse().expect("an address");
     let login = logged_in(RootAccess::Sudo, 9, Some(facts));
-    update(model, Msg::Done(JobResult::LoginFinished { address, login }));
+    update(model, Msg::Done(WizardResult::LoginFinished { address, login }.into()));
 }
 
 #[test]
@@ -105,7 +105,9 @@ fn every_letter_is_text_and_enter_moves_to_the_next_setting() {
     let mut model = settings();
     type_text(&mut model, "qa-etcd\n\nrandom1\n/data\n3.5.36\nhttps://mirror/{version}\nweekly");
     let effects = update(&mut model, Msg::Key(Enter.into()));
-    let surveys = effects.iter().filter(|effect| matches!(effect, Effect::Job(Job::TryLogin(_))));
+    let surveys = effects
+        .iter()
+        .filter(|effect| matches!(effect, Effect::Job(Job::Wizard(WizardJob::TryLogin(_)))));
     assert_eq!(surveys.count(), 5, "the new data directory may have data");
 
     let NewCluster { cluster, etcd, folder, .. } = saved(&mut model);
@@ -172,7 +174,7 @@ fn a_folder_without_the_release_leads_back_to_its_field() {
     change(&mut model, Setting::Source, "./releases");
     saved(&mut model);
     let error = SaveError::Release("This folder has no archive.".to_owned());
-    update(&mut model, Msg::Done(JobResult::Saved(Err(error))));
+    update(&mut model, Msg::Done(WizardResult::Saved(Err(error)).into()));
     assert_error_below_focus(&model, "./releases", "has no archive");
 }
 

@@ -8,8 +8,10 @@ use quorate::{
     base::platform,
     runtime::practice::{self, Check, Verdict},
     ui::screen::{
-        Context, Effect, Exit, JobProgress, JobResult, MenuItem, Model, Msg, PageId, update,
-        wizard::answers::draft::Draft,
+        Context, Effect, Exit, Model, Msg, PageId, update,
+        wizard::{
+            Outcome, WizardProgress, WizardResult, answers::draft::Draft, pages::welcome::MenuItem,
+        },
     },
 };
 
@@ -68,7 +70,7 @@ fn without_root_or_prerequisites() -> Model {
         message: message.to_owned(),
         remedy: remedy.to_owned(),
     };
-    update(&mut model, Msg::Done(JobResult::HostChecked(checks.map(check).into())));
+    update(&mut model, Msg::Done(WizardResult::HostChecked(checks.map(check).into()).into()));
     model
 }
 
@@ -84,7 +86,7 @@ fn the_page_in_its_states() {
         message: "198.18.30.0/24 is already in use on wg0".to_owned(),
         remedy: "use another network, such as --subnet 10.99.30.0".to_owned(),
     };
-    update(&mut model, Msg::Done(JobResult::HostChecked(vec![check])));
+    update(&mut model, Msg::Done(WizardResult::HostChecked(vec![check]).into()));
     key(&mut model, KeyCode::Enter);
     snapshot("welcome-not-here", model);
     snapshot("welcome-ask-administrator", without_root_or_prerequisites());
@@ -102,7 +104,7 @@ fn without_linux_welcome_names_a_virtual_machine_and_starts_no_practice() {
     assert_eq!(practice::check_platform(platform::CURRENT), None);
     let mut model = welcome();
     let checks = Vec::from_iter(practice::check_platform(&platform::Posix));
-    update(&mut model, Msg::Done(JobResult::HostChecked(checks)));
+    update(&mut model, Msg::Done(WizardResult::HostChecked(checks).into()));
     assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
     snapshot("welcome-macos", model);
 }
@@ -120,7 +122,10 @@ fn nothing_is_built_before_the_question() {
         remedy: String::new(),
     };
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    update(&mut model, Msg::Done(JobResult::HostChecked(vec![check("packages", Verdict::Ok)])));
+    update(
+        &mut model,
+        Msg::Done(WizardResult::HostChecked(vec![check("packages", Verdict::Ok)]).into()),
+    );
     assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
     assert!(ui_text(&model).contains("Build practice machines?"), "{}", ui_text(&model));
     key(&mut model, KeyCode::Enter);
@@ -130,17 +135,17 @@ fn nothing_is_built_before_the_question() {
     crate::save_pictures("welcome-name", &model);
     key(&mut model, KeyCode::Backspace);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
+    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Done)]));
     assert_eq!(model.pages.wizard.welcome.student, "Ada".parse().ok());
 
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     let there = check(practice::MACHINES_LABEL, Verdict::Ok);
     update(
         &mut model,
-        Msg::Done(JobResult::HostChecked(vec![check("packages", Verdict::Ok), there])),
+        Msg::Done(WizardResult::HostChecked(vec![check("packages", Verdict::Ok), there]).into()),
     );
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
+    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Done)]));
 }
 
 /// An early Enter waits for the checks of this computer, and then prompts if needed.
@@ -151,18 +156,18 @@ fn practising_never_installs_unasked_and_never_ends_in_a_dead_end() {
     assert!(ui_text(&model).contains("Practice starts right after"));
     let checks = welcome().pages.wizard.welcome.checks;
     assert!(
-        update(&mut model, Msg::Done(JobResult::HostChecked(checks.clone()))).is_empty(),
+        update(&mut model, Msg::Done(WizardResult::HostChecked(checks.clone()).into())).is_empty(),
         "packages are asked for"
     );
     key(&mut model, KeyCode::Esc);
-    assert!(model.answers.menu_choice.is_none() && model.dialogs.is_empty());
+    assert!(model.answers.outcome.is_none() && model.dialogs.is_empty());
     key(&mut model, KeyCode::Enter);
     key(&mut model, KeyCode::Enter);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
+    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Done)]));
     assert_eq!(
-        (&model.answers.menu_choice, &model.pages.wizard.welcome.student),
-        (&Some(MenuItem::Practice), &None)
+        (&model.answers.outcome, &model.pages.wizard.welcome.student),
+        (&Some(Outcome::Practice), &None)
     );
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     let wrong = |mut check: Check| {
@@ -170,10 +175,13 @@ fn practising_never_installs_unasked_and_never_ends_in_a_dead_end() {
         check.remedy = "the way out".to_owned();
         check
     };
-    update(&mut model, Msg::Done(JobResult::HostChecked(checks.into_iter().map(wrong).collect())));
+    update(
+        &mut model,
+        Msg::Done(WizardResult::HostChecked(checks.into_iter().map(wrong).collect()).into()),
+    );
     assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
     assert!(ui_text(&model).contains("the way out"), "{}", ui_text(&model));
-    assert!(model.dialogs.is_empty() && model.answers.menu_choice.is_none());
+    assert!(model.dialogs.is_empty() && model.answers.outcome.is_none());
 }
 
 #[test]
@@ -204,7 +212,7 @@ fn late_results_move_neither_the_selection_nor_a_row() {
             ..old
         };
         for late in [ClusterSummary { file: file("copy"), ..failed.clone() }, failed] {
-            update(&mut model, Msg::Progress(JobProgress::ClusterFound(late)));
+            update(&mut model, Msg::Progress(WizardProgress::ClusterFound(late).into()));
         }
 
         let page = &model.pages.wizard.welcome;
@@ -227,14 +235,13 @@ fn the_keys_of_other_menus_reach_the_second_entry() {
 
 #[test]
 fn enter_opens_a_cluster_and_forgets_only_a_deleted_one() {
-    let forget = MenuItem::Forget("old".parse().expect("a name"));
-    for (steps, choice) in
-        [forget, cluster("practice"), cluster("icc-etcd")].into_iter().enumerate()
-    {
+    let open = |name| Outcome::KnownCluster(file(name));
+    let forget = Outcome::Forget("old".parse().expect("a name"));
+    for (steps, choice) in [forget, open("practice"), open("icc-etcd")].into_iter().enumerate() {
         let mut model = with_new_and_deleted_folders();
         (0..steps).for_each(|_| key(&mut model, KeyCode::Up));
         key(&mut model, KeyCode::Enter);
-        assert_eq!(model.answers.menu_choice, Some(choice));
+        assert_eq!(model.answers.outcome, Some(choice));
     }
 }
 

@@ -12,7 +12,10 @@ use crate::{
         ssh::Cancel,
     },
     ui::{
-        screen::{Job, JobError, JobProgress, JobResult},
+        screen::{
+            Job, JobError, JobProgress, JobResult,
+            wizard::{WizardJob, WizardProgress, WizardResult},
+        },
         terminal::{self, Service, Services},
     },
 };
@@ -36,63 +39,49 @@ impl Services for WizardServices {
         cancel: &Cancel,
         progress: &mut dyn FnMut(JobProgress),
     ) -> Option<JobResult> {
-        Some(match job {
-            Job::Scan { check_host } => {
+        let job = match job {
+            Job::Wizard(job) => job,
+            Job::CompletePath { prefix } => {
+                return Some(JobResult::PathCompleted { completion: complete(&prefix), prefix });
+            }
+            Job::Run(_) | Job::Cluster(_) | Job::Lab(_) => return None,
+        };
+        Some(JobResult::Wizard(match job {
+            WizardJob::Scan { check_host } => {
                 // The known clusters come first, since they may need attention.
                 known_clusters::emit_statuses(&self.options, &mut |cluster| {
-                    progress(JobProgress::ClusterFound(cluster));
+                    progress(JobProgress::Wizard(WizardProgress::ClusterFound(cluster)));
                 });
                 if !check_host {
                     return None;
                 }
-                JobResult::HostChecked(practice::check(&self.options))
+                WizardResult::HostChecked(practice::check(&self.options))
             }
-            Job::TryLogin(request) => {
-                terminal::try_login(self.connector.as_ref(), &request, cancel, progress)?
+            WizardJob::TryLogin(request) => {
+                return terminal::try_login(self.connector.as_ref(), &request, cancel, progress);
             }
-            Job::Save { answers, move_aside } => {
+            WizardJob::Save { answers, move_aside } => {
                 let connector = self.connector.non_interactive();
-                JobResult::Saved(self.files.save(&answers, move_aside, &connector))
+                WizardResult::Saved(self.files.save(&answers, move_aside, &connector))
             }
-            Job::SearchNodes(request) => {
+            WizardJob::SearchNodes(request) => {
                 let connector = self.connector.non_interactive();
                 let result = search(&connector, &request, jiff::Timestamp::now().as_second());
-                JobResult::NodesSearched { request, result }
+                WizardResult::NodesSearched { request, result }
             }
-            Job::ReadFolder(request) => {
+            WizardJob::ReadFolder(request) => {
                 let result = self.files.read_folder(&request)?.map(Box::new).map_err(JobError::new);
-                JobResult::FolderRead { request, result }
+                WizardResult::FolderRead { request, result }
             }
-            Job::CompletePath { prefix } => {
-                JobResult::PathCompleted { completion: complete(&prefix), prefix }
+            WizardJob::WriteCsrs { cluster, folder, members, problems } => {
+                WizardResult::CsrsWritten(
+                    LocalFiles::write_csrs(&cluster, &folder, &members, &problems)
+                        .map_err(JobError::new),
+                )
             }
-            Job::WriteCsrs { cluster, folder, members, problems } => JobResult::CsrsWritten(
-                LocalFiles::write_csrs(&cluster, &folder, &members, &problems)
-                    .map_err(JobError::new),
-            ),
-            Job::Import(job) => {
-                JobResult::Import(self.importer.run(&self.connector, job, cancel)?)
+            WizardJob::Import(job) => {
+                WizardResult::Import(self.importer.run(&self.connector, job, cancel)?)
             }
-            // Only a run's screen starts these jobs.
-            Job::SaveArtifact(_)
-            | Job::Exercise(_)
-            | Job::FindOtherCa(_)
-            | Job::AdoptCertificates(_)
-            | Job::Refresh
-            | Job::ReadJournal { .. }
-            | Job::Observe { .. }
-            | Job::CheckRepair
-            | Job::Backup(_)
-            | Job::Edit(_)
-            | Job::FindMembers(_)
-            | Job::ReadFirewalls
-            | Job::ListConnections
-            | Job::CheckApplications
-            | Job::CheckStatus
-            | Job::WatchFolder
-            | Job::Connect(_)
-            | Job::SignReport { .. }
-            | Job::Report => return None,
-        })
+        }))
     }
 }

@@ -4,7 +4,7 @@ mod label;
 mod start;
 
 pub(crate) use self::{
-    label::{enter_label, new_ca_question},
+    label::enter_label,
     start::{after_new_certificates, on_files_written, start, writes_files},
 };
 use super::{

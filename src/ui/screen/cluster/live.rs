@@ -14,6 +14,7 @@ pub mod vitals;
 use std::time::Duration;
 
 use self::findings::StatusFindings;
+use super::{ClusterJob, Effect};
 use crate::{
     event::Intent,
     logic::{
@@ -22,8 +23,7 @@ use crate::{
     },
     runtime::engine::RunCommand,
     ui::screen::{
-        frame::{Context, Effect, Exit, PageId, additions::FaultStage},
-        model::job::Job,
+        frame::{Context, Exit, PageId, additions::FaultStage},
         run::polls,
     },
 };
@@ -98,7 +98,7 @@ pub(crate) fn poll(cx: &Context, live: &mut Live) -> Option<Effect> {
     }
     live.polled_at = Some(cx.now);
     live.poll_pending = true;
-    Some(Effect::Job(Job::Refresh))
+    Some(Effect::Job(ClusterJob::Refresh))
 }
 
 /// The time until the next poll or journal read, or until the members' last known state is too old

@@ -1,6 +1,6 @@
 //! The operations that menus offer, and their labels.
 
-use super::{edits::EditKind, fixes};
+use super::{Effect, edits::EditKind, fixes};
 use crate::{
     logic::{
         findings::Key,
@@ -8,7 +8,7 @@ use crate::{
         steps::{Operation, request::Defragment},
     },
     ui::screen::{
-        frame::{Context, Destination, Effect},
+        frame::{Context, Destination},
         run::polls,
     },
 };

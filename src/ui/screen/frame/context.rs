@@ -1,12 +1,12 @@
 //! The state that all pages share: the run, the terminal, and what is open on it.
 
-use std::{collections::VecDeque, path::Path, sync::Arc, time::Duration};
+use std::{path::Path, sync::Arc, time::Duration};
 
 use jiff::tz::Offset;
 
 use super::{
-    Capabilities, Computer, Dialog, Effect, OpenedFrom, Overlay, PageId, RunInputs,
-    additions::Additions, mouse::Mouse,
+    Capabilities, Computer, Effect, OpenedFrom, Overlay, PageId, RunInputs, additions::Additions,
+    mouse::Mouse,
 };
 use crate::{
     base::units::{TimeStyle, local_time},
@@ -90,8 +90,8 @@ pub struct Context {
     pub overlay: Option<Overlay>,
     pub scroll: Scroll,
     pub mouse: Mouse,
-    /// Open dialogs; the first one is shown.
-    pub dialogs: VecDeque<Dialog>,
+    /// How many dialogs the model has open.
+    pub dialog_count: usize,
     /// A message in the status line, until the next key.
     pub notice: Option<String>,
 }
@@ -104,7 +104,7 @@ impl Context {
     }
 
     /// A terminal does not confirm that it has taken the text.
-    pub(crate) fn copy(&mut self, commands: &str) -> Vec<Effect> {
+    pub(crate) fn copy<J, D>(&mut self, commands: &str) -> Vec<Effect<J, D>> {
         let notice = "Sent to the terminal's clipboard. If it does not paste, use the mouse.";
         self.notice = Some(notice.to_owned());
         vec![Effect::Copy(commands.to_owned())]
@@ -122,11 +122,6 @@ impl Context {
     /// Whether the cluster's status comes from a log, and not from polls.
     pub(crate) fn is_recorded(&self) -> bool {
         self.source != Source::Engine
-    }
-
-    /// Whether an overlay gets the keys.
-    pub(crate) fn is_overlay_on_top(&self) -> bool {
-        self.overlay.is_some() && self.dialogs.is_empty()
     }
 
     /// The current time, computed as the run's start time plus the time elapsed since. The screen

@@ -1,6 +1,6 @@
 //! The screen's outputs.
 
-use super::{Destination, EntryId, HandOver};
+use super::{Destination, EntryId, HandOver, dialog::shared::SharedDialog};
 use crate::{
     cluster::MemberName,
     event::Step,
@@ -9,13 +9,17 @@ use crate::{
         engine::RunCommand,
         ssh::{prompt::Reply, shell::ShellAccount},
     },
-    ui::screen::model::job::Job,
 };
 
-/// A side effect for the front end to perform.
-pub enum Effect {
+/// A side effect. `J` and `D` are the jobs and the dialogs of the folder that returns it.
+pub enum Effect<J, D> {
     /// Open a page. `update` handles this itself, so it never reaches the front end.
     Open(Destination),
+    /// Open a dialog, in front of any other. `update` handles all dialogs itself.
+    Ask(D),
+    /// Open a dialog after those that are open.
+    AskLater(D),
+    AskShared(SharedDialog),
     /// Let quorate do this work, once the lab has agreed. `update` handles this too.
     HandOver(HandOver),
     /// Carry out an entry that the lab has added to a menu. `update` handles this too.
@@ -35,8 +39,12 @@ pub enum Effect {
     AcceptPrompts(bool),
     /// Cancel all login attempts, and ignore their results.
     CancelLogins,
-    /// Do slow work in the background; responds with [`Msg::Done`].
-    Job(Job),
+    /// Do slow work in the background; responds with `Msg::Done`.
+    Job(J),
+    /// Complete the path in a field, up to the cursor. `update` turns this into a job.
+    CompletePath {
+        prefix: String,
+    },
     /// Open a shell on a node, in place of its last one.
     OpenShell {
         node: MemberName,
@@ -54,7 +62,7 @@ pub enum Effect {
     /// Answer sudo's prompt in the shell with the password from the login.
     TypeSudoPassword(MemberName),
     CloseShells,
-    /// Replay a run on top of this screen; responds with [`Msg::ReplayLoaded`].
+    /// Replay a run on top of this screen; responds with `Msg::ReplayLoaded`.
     OpenReplay(ReplaySource),
     /// Read a replay's log up to `to_ms` milliseconds into the run.
     Seek {
@@ -70,9 +78,47 @@ pub enum Effect {
     Exit(Exit),
 }
 
-impl Effect {
+impl<J, D> Effect<J, D> {
     pub(crate) fn start(request: impl Into<Request>) -> Vec<Self> {
         vec![Self::Start(Box::new(request.into()))]
+    }
+
+    pub(crate) fn opens_dialog(&self) -> bool {
+        matches!(self, Self::Ask(_) | Self::AskLater(_) | Self::AskShared(_))
+    }
+
+    /// The same effect among the jobs and dialogs of all folders.
+    pub(crate) fn widen<K: From<J>, E: From<D>>(self) -> Effect<K, E> {
+        match self {
+            Self::Open(destination) => Effect::Open(destination),
+            Self::Ask(dialog) => Effect::Ask(dialog.into()),
+            Self::AskLater(dialog) => Effect::AskLater(dialog.into()),
+            Self::AskShared(dialog) => Effect::AskShared(dialog),
+            Self::HandOver(work) => Effect::HandOver(work),
+            Self::Choose(id) => Effect::Choose(id),
+            Self::Start(request) => Effect::Start(request),
+            Self::Send(command) => Effect::Send(command),
+            Self::Reply { id, reply } => Effect::Reply { id, reply },
+            Self::AcceptPrompts(is_on) => Effect::AcceptPrompts(is_on),
+            Self::CancelLogins => Effect::CancelLogins,
+            Self::Job(job) => Effect::Job(job.into()),
+            Self::CompletePath { prefix } => Effect::CompletePath { prefix },
+            Self::OpenShell { node, account, rows, columns } => {
+                Effect::OpenShell { node, account, rows, columns }
+            }
+            Self::ResizeShell { node, rows, columns } => {
+                Effect::ResizeShell { node, rows, columns }
+            }
+            Self::ShellInput(node, keys) => Effect::ShellInput(node, keys),
+            Self::TypeSudoPassword(node) => Effect::TypeSudoPassword(node),
+            Self::CloseShells => Effect::CloseShells,
+            Self::OpenReplay(source) => Effect::OpenReplay(source),
+            Self::Seek { to_ms } => Effect::Seek { to_ms },
+            Self::Copy(text) => Effect::Copy(text),
+            Self::Suspend => Effect::Suspend,
+            Self::Redraw => Effect::Redraw,
+            Self::Exit(exit) => Effect::Exit(exit),
+        }
     }
 }
 
@@ -109,8 +155,8 @@ pub enum Exit {
     Repair,
     /// Carry out [`RunInputs::request`](super::RunInputs); the plan is shown first.
     Requested,
-    /// The user chose what to do next.
-    MenuChoice,
+    /// The wizard has its outcome, or the practice machines are built.
+    Done,
     /// The terminal is gone, or the system asked quorate to exit.
     Terminated,
 }
@@ -127,7 +173,7 @@ impl Exit {
             | Self::AutomaticCheck
             | Self::Repair
             | Self::Requested => true,
-            Self::Quit | Self::Saved | Self::Back | Self::MenuChoice | Self::Terminated => false,
+            Self::Quit | Self::Saved | Self::Back | Self::Done | Self::Terminated => false,
         }
     }
 }

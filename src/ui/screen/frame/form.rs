@@ -8,10 +8,13 @@ pub(crate) mod view;
 
 pub(crate) use self::driver::FormDriver;
 use self::{controls::Controls, focus::Focus};
-use super::{Context, Effect};
+use super::{
+    Context,
+    page::{Effects, Folder},
+};
 use crate::ui::screen::kit::field::Field;
 
-pub(crate) trait Form<S> {
+pub(crate) trait Form<S: Folder> {
     /// Names a field, a list entry or a button of this page.
     type Id: Clone + PartialEq;
 
@@ -21,7 +24,7 @@ pub(crate) trait Form<S> {
     fn focus(&self) -> &Focus<Self::Id>;
 
     /// Handles Enter on a list entry or a button.
-    fn activate(&mut self, cx: &mut Context, state: &mut S, id: &Self::Id) -> Vec<Effect>;
+    fn activate(&mut self, cx: &mut Context, state: &mut S, id: &Self::Id) -> Effects<S>;
 
     fn field<'a>(
         &'a mut self,
@@ -35,13 +38,13 @@ pub(crate) trait Form<S> {
     /// Accepts a field's text, changed or not, when the user presses Enter in the field or leaves
     /// it. The error is a sentence: it appears under the field, and Enter stays there. If this
     /// sets the focus, Enter moves no further.
-    fn commit(&mut self, _: &mut Context, _: &mut S, _: &Self::Id) -> Result<Vec<Effect>, String> {
+    fn commit(&mut self, _: &mut Context, _: &mut S, _: &Self::Id) -> Result<Effects<S>, String> {
         Ok(Vec::new())
     }
 
     /// Lets Enter in a field take up an offer, such as the correction of a typo. `None` commits
     /// the field as usual.
-    fn on_enter(&mut self, _: &mut Context, _: &mut S, _: &Self::Id) -> Option<Vec<Effect>> {
+    fn on_enter(&mut self, _: &mut Context, _: &mut S, _: &Self::Id) -> Option<Effects<S>> {
         None
     }
 
@@ -51,23 +54,17 @@ pub(crate) trait Form<S> {
     }
 
     /// Called after each key or paste that has changed a field's text.
-    fn on_edit(&mut self, _: &mut Context, _: &mut S, _: &Self::Id) -> Vec<Effect> {
+    fn on_edit(&mut self, _: &mut Context, _: &mut S, _: &Self::Id) -> Effects<S> {
         Vec::new()
     }
 
     /// Called when the user has moved the focus to a control.
-    fn on_select(&mut self, _: &mut Context, _: &mut S, _: &Self::Id) -> Vec<Effect> {
+    fn on_select(&mut self, _: &mut Context, _: &mut S, _: &Self::Id) -> Effects<S> {
         Vec::new()
     }
 
     /// Called when the user has chosen another value in a row of options.
-    fn on_option(
-        &mut self,
-        _: &mut Context,
-        _: &mut S,
-        _: &Self::Id,
-        _index: usize,
-    ) -> Vec<Effect> {
+    fn on_option(&mut self, _: &mut Context, _: &mut S, _: &Self::Id, _index: usize) -> Effects<S> {
         Vec::new()
     }
 

@@ -74,6 +74,6 @@ impl Context {
     }
 
     fn layer(&self) -> Layer {
-        Layer { page: self.page, overlay: self.overlay, dialog_count: self.dialogs.len() }
+        Layer { page: self.page, overlay: self.overlay, dialog_count: self.dialog_count }
     }
 }

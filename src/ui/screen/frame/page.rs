@@ -2,10 +2,7 @@
 
 use ratatui::{buffer::Buffer, text::Line};
 
-use super::{
-    Context, DialogKind, Effect, Question, StepStatus, breadcrumbs, dialog::choice::Choice,
-    form::FormDriver,
-};
+use super::{Context, Effect, Question, StepStatus, breadcrumbs, form::FormDriver};
 use crate::{
     event::Step,
     ui::screen::kit::{
@@ -13,13 +10,21 @@ use crate::{
     },
 };
 
+/// The state that the pages of one folder share. It names that folder's jobs and dialogs.
+pub(crate) trait Folder {
+    type Job;
+    type Dialog;
+}
+
+pub(crate) type Effects<S> = Vec<Effect<<S as Folder>::Job, <S as Folder>::Dialog>>;
+
 /// Draws the bottom pane.
 pub(crate) type BottomPane = fn(&Context, &Theme, RowWriter<'_>);
 
 /// A page has its own state. It shares the [`Context`] with all pages, and an `S` with the pages of
 /// its folder. To open another page, it returns [`Effect::Open`]. Every page is also a
 /// [`Form`](super::Form), which has its fields, list and buttons.
-pub(crate) trait Page<S>: FormDriver<S> {
+pub(crate) trait Page<S: Folder>: FormDriver<S> {
     /// The active key bindings, used for command dispatch, the hint line and the help. The
     /// form's keys always work; list them only to give them a label.
     fn key_hints(&self, cx: &Context, state: &S) -> Vec<KeyHint>;
@@ -28,7 +33,7 @@ pub(crate) trait Page<S>: FormDriver<S> {
     fn status_line(&self, cx: &Context, state: &S) -> String;
 
     /// Handles a command that [`Page::key_hints`] lists, except for those of the form.
-    fn handle_command(&mut self, cx: &mut Context, state: &mut S, command: Command) -> Vec<Effect>;
+    fn handle_command(&mut self, cx: &mut Context, state: &mut S, command: Command) -> Effects<S>;
 
     /// The page's question. With one, the page gets the wizard's frame instead of a headline and a
     /// bottom pane, and its sidebar is the frame's *Why*.
@@ -56,13 +61,7 @@ pub(crate) trait Page<S>: FormDriver<S> {
     fn draw_sidebar(&self, cx: &Context, state: &S, theme: &Theme, writer: &mut RowWriter<'_>);
 
     /// Called when the page becomes the current one.
-    fn on_open(&mut self, _: &mut Context, _: &mut S) -> Vec<Effect> {
-        Vec::new()
-    }
-
-    /// Called when the user answers a dialog that this page opened. Closing the dialog that starts
-    /// a run counts as [`Choice::Cancel`].
-    fn on_answer(&mut self, _: &mut Context, _: &mut S, _: DialogKind, _: Choice) -> Vec<Effect> {
+    fn on_open(&mut self, _: &mut Context, _: &mut S) -> Effects<S> {
         Vec::new()
     }
 
@@ -109,7 +108,7 @@ pub(crate) trait Page<S>: FormDriver<S> {
 
     /// Handles pasted text, or a line that was typed where no field takes it. Returns `None` to
     /// leave the text to the field that has the focus.
-    fn on_paste(&mut self, _: &mut Context, _: &mut S, _: &str) -> Option<Vec<Effect>> {
+    fn on_paste(&mut self, _: &mut Context, _: &mut S, _: &str) -> Option<Effects<S>> {
         None
     }
 }

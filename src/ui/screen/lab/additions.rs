@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{LabState, exercise::help, menu, predictions, repair_shell, required_work};
+use super::{Effect, LabState, exercise::help, menu, predictions, repair_shell, required_work};
 use crate::{
     cluster::ClusterName,
     event::RunEvent,
@@ -10,7 +10,7 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{
-            Context, Effect, PageId,
+            Context, PageId,
             additions::{Additions, Disturbance, FaultStage, PlannedFault},
         },
         kit::{key_hint::KeyHint, keymap::Command},

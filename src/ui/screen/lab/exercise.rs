@@ -5,7 +5,7 @@ pub mod help;
 
 use std::sync::Arc;
 
-use super::{LabState, repair_shell};
+use super::{Effect, LabJob, LabState, repair_shell};
 use crate::{
     base::units,
     cluster::MemberName,
@@ -25,8 +25,7 @@ use crate::{
         history::exercises::{Ending, ExerciseRecord, repaired_by},
     },
     ui::screen::{
-        frame::{Context, Destination, Effect, JobError, PageId},
-        model::job::Job,
+        frame::{Context, Destination, JobError, PageId},
         run::polls,
     },
 };
@@ -175,7 +174,7 @@ pub(crate) fn begin(
 
     let kind = if is_tutorial { "Exercise" } else { "Fault" };
     let bookmark = RunCommand::Bookmark(format!("{kind}: {}", exercise.title));
-    vec![Effect::Send(bookmark), Effect::Job(Job::Exercise(ExerciseJob::SetUp(attempt)))]
+    vec![Effect::Send(bookmark), Effect::Job(LabJob::Exercise(ExerciseJob::SetUp(attempt)))]
 }
 
 /// Picks random nodes for `exercise`, and sorts them by name. An exam always gets the first nodes.
@@ -408,7 +407,7 @@ fn finish(lab: &mut LabState) -> Vec<Effect> {
     let mut effects = vec![Effect::Send(RunCommand::Bookmark(result))];
     // An exam is cleaned up before it ends.
     if !attempt.exercise.is_exam() {
-        effects.push(Effect::Job(Job::Exercise(ExerciseJob::CleanUp(attempt))));
+        effects.push(Effect::Job(LabJob::Exercise(ExerciseJob::CleanUp(attempt))));
     }
     effects
 }

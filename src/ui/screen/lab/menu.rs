@@ -3,7 +3,8 @@
 //! To add one, add a variant to `MenuEntry`, and offer it in `entries`.
 
 use super::{
-    LabState,
+    Effect, LabDialog, LabJob, LabState,
+    dialogs::FaultChoice,
     exercise::{self, help},
 };
 use crate::{
@@ -12,10 +13,9 @@ use crate::{
     ui::screen::{
         cluster::pages::cluster::{Cluster, choices::ClusterAction},
         frame::{
-            Context, Destination, Dialog, Effect, EntryId, Exit, PageId,
+            Context, Destination, EntryId, Exit, PageId,
             additions::{AddedEntry, Disturbance, Place},
         },
-        model::job::Job,
         run::polls,
     },
 };
@@ -128,18 +128,14 @@ pub(crate) fn choose(
         MenuEntry::Drill if !can_drill(cx) => vec![Effect::Exit(Exit::CheckForDrill)],
         MenuEntry::Drill => open(Destination::Drill { breaks_quorum: false }),
         MenuEntry::Exercises => open(Destination::Page(PageId::Exercises)),
-        MenuEntry::Report => vec![Effect::Job(Job::Report)],
+        MenuEntry::Report => vec![Effect::Job(LabJob::Report)],
         MenuEntry::InjectFault if cx.capabilities.exercises => {
             let faults = exercise::offered(cx, lab).filter(|exercise| exercise.is_fault());
-            cx.dialogs.push_front(Dialog::faults(faults, can_drill(cx)));
-            Vec::new()
+            vec![Effect::Ask(LabDialog::faults(faults, can_drill(cx)))]
         }
         MenuEntry::InjectFault => open(Destination::Drill { breaks_quorum: true }),
         MenuEntry::Help => give_help(cx, lab, page),
-        MenuEntry::StartOver => {
-            ask_to_start_over(cx, lab);
-            Vec::new()
-        }
+        MenuEntry::StartOver => ask_to_start_over(cx, lab),
     }
 }
 
@@ -148,6 +144,24 @@ pub(crate) fn choose(
 pub(crate) fn give_help(cx: &Context, lab: &mut LabState, page: &Cluster) -> Vec<Effect> {
     let effects = help::give(cx, lab);
     if help::next(cx, lab).is_none() {
+        page.focus.reset();
+    }
+    effects
+}
+
+/// A fault has a menu of its own, whose first choice is then selected.
+pub(super) fn inject(
+    cx: &mut Context,
+    lab: &mut LabState,
+    page: &Cluster,
+    choice: FaultChoice,
+) -> Vec<Effect> {
+    let effects = match choice {
+        FaultChoice::StopOneByOne => vec![Effect::Open(Destination::Drill { breaks_quorum: true })],
+        FaultChoice::Fault(fault) => exercise::begin(cx, lab, Some(fault)),
+        FaultChoice::Surprise => exercise::begin(cx, lab, None),
+    };
+    if lab.fault().is_some() {
         page.focus.reset();
     }
     effects
@@ -176,15 +190,15 @@ fn describe_report(cx: &Context) -> &'static str {
     }
 }
 
-fn ask_to_start_over(cx: &mut Context, lab: &mut LabState) {
+fn ask_to_start_over(cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
     // A reset would not undo what the exercise has set up, so the exercise must end first.
     if lab.exercise.is_some() {
         cx.notice = exercise::obstacle(cx, lab).map(str::to_owned);
-        return;
+        return Vec::new();
     }
 
     let name = cx.run.started.as_ref().map(|run| run.cluster.to_string());
-    cx.dialogs.push_front(Dialog::start_over(name.unwrap_or_default()));
+    vec![Effect::Ask(LabDialog::StartOver(name.unwrap_or_default()))]
 }
 
 /// Whether a drill is possible after a new check: this run found members down, but they have

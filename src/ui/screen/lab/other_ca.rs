@@ -1,14 +1,13 @@
 //! Notices that a user who does Certificates by hand copies the files of another CA, and offers to
 //! set up the cluster with those.
 
-use super::LabState;
+use super::{Effect, LabDialog, LabJob, LabState};
 use crate::{
     cluster::MemberName,
     event::{Step, state::NodeState},
     runtime::fetch::offer::Offer,
     ui::screen::{
-        frame::{Context, Dialog, DialogKind, Effect, Exit, JobError},
-        model::job::Job,
+        frame::{Context, Exit, JobError},
         wizard::widgets::offer,
     },
 };
@@ -43,7 +42,7 @@ pub(crate) fn watch(
         return None;
     }
     lab.other_ca.probe_output = output;
-    Some(Effect::Job(Job::FindOtherCa(node.clone())))
+    Some(Effect::Job(LabJob::FindOtherCa(node.clone())))
 }
 
 /// Once a member has started, another CA is a change that needs a plan.
@@ -54,29 +53,19 @@ fn can_ask(cx: &Context, lab: &LabState) -> bool {
     is_new && cx.capabilities.fetch && cx.running() && !lab.other_ca.has_asked
 }
 
-pub(crate) fn on_found(cx: &mut Context, lab: &mut LabState, found: Box<Offer>) {
+pub(crate) fn on_found(cx: &mut Context, lab: &mut LabState, found: Box<Offer>) -> Option<Effect> {
     if lab.other_ca.node.is_none() || !can_ask(cx, lab) {
-        return;
+        return None;
     }
     if let Some(failure) = offer::failures(&found).first() {
         cx.notice = Some(format!(
             "These are from another CA, and etcd would reject them: {failure}. To use this \
              cluster's own files, let quorate do the step."
         ));
-        return;
+        return None;
     }
     lab.other_ca.has_asked = true;
-    cx.dialogs.push_back(Dialog::Choose { kind: DialogKind::OtherCa(found), selected: 0 });
-}
-
-/// The dialog's title and paragraphs.
-pub(crate) fn question(found: &Offer) -> (&'static str, Vec<String>) {
-    let paragraphs = vec![
-        format!("Your files in {} would work, but this cluster has a CA of its own.", found.folder),
-        format!("{} You then continue from the review.", offer::consent(found)),
-        "If you cancel, let quorate do this step, or open it again to be asked again.".to_owned(),
-    ];
-    ("These are from another CA. Use them?", paragraphs)
+    Some(Effect::AskLater(LabDialog::OtherCa(found)))
 }
 
 /// A run reads its certificates once, so the new ones need a new run.

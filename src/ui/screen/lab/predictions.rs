@@ -11,7 +11,7 @@ pub(crate) mod view;
 
 pub(crate) use self::observe::on_script_ended;
 use super::{
-    LabState,
+    Effect, LabState,
     pages::{by_hand::ByHand, drill},
 };
 use crate::{
@@ -23,7 +23,7 @@ use crate::{
     },
     runtime::engine::RunCommand,
     ui::screen::{
-        frame::{Context, Effect, PageId, Source},
+        frame::{Context, PageId, Source},
         kit::{key_hint::KeyHint, keymap::Command},
         run::pages::guided::Guided,
     },

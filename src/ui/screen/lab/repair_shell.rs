@@ -1,7 +1,7 @@
 //! The checklist of a shell that was opened to repair a member, or to do an exercise.
 
 use super::{
-    LabState,
+    Effect, LabJob, LabState,
     exercise::{self, ExerciseJob},
 };
 use crate::{
@@ -17,8 +17,7 @@ use crate::{
             Live,
             live::{findings, health::shows_failure},
         },
-        frame::{Context, Effect},
-        model::job::Job,
+        frame::Context,
         run::{polls, widgets::lesson},
     },
 };
@@ -112,7 +111,7 @@ pub(crate) fn probe(lab: &mut LabState) -> Option<Effect> {
     }
 
     shell.probe_pending = true;
-    Some(Effect::Job(Job::Exercise(ExerciseJob::Check(attempt.clone(), shell.node.clone()))))
+    Some(Effect::Job(LabJob::Exercise(ExerciseJob::Check(attempt.clone(), shell.node.clone()))))
 }
 
 /// Returns false if the result is for a shell that has been closed.

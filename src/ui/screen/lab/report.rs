@@ -1,11 +1,11 @@
 //! The report of a lab, or of any other run.
 
-use super::LabState;
+use super::{Effect, LabDialog, LabState};
 use crate::{
     app::report_file::SavedReport,
     event::words::count,
     logic::machine_kind::MachineKind,
-    ui::screen::frame::{Context, Dialog, JobError},
+    ui::screen::frame::{Context, JobError},
 };
 
 /// Shows the report's path, or the error. Asks for the student's name, if the report lacks it.
@@ -13,13 +13,14 @@ pub(crate) fn on_report_written(
     cx: &mut Context,
     lab: &mut LabState,
     result: Result<SavedReport, JobError>,
-) {
+) -> Option<Effect> {
     lab.report = result.as_ref().ok().map(|saved| saved.path.clone());
+    let mut question = None;
     cx.notice = Some(match result {
         Ok(SavedReport { path, unanswered, lacks_name }) => {
             // Practice machines have asked before they were built.
             if lacks_name && matches!(cx.machines(), MachineKind::Lab | MachineKind::Disposable) {
-                cx.dialogs.push_back(Dialog::student(Some(path.clone())));
+                question = Some(Effect::AskLater(LabDialog::SignReport(path.clone())));
             }
 
             let to_do = match unanswered {
@@ -34,4 +35,5 @@ pub(crate) fn on_report_written(
         }
         Err(error) => format!("Cannot write the report: {error}."),
     });
+    question
 }

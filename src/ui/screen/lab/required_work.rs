@@ -1,11 +1,12 @@
 //! The steps that a course requires by hand, and what it costs a student to leave them to quorate.
 
+use super::{Effect, LabDialog};
 use crate::{
     cluster::MemberName,
-    event::{Intent, Step, state::NodeState, words::list},
+    event::{Intent, Step, state::NodeState},
     logic::{run_view::node_steps::StepState, script::task_name},
     ui::screen::{
-        frame::{Context, Dialog, DialogKind, Effect, HandOver, RunMode},
+        frame::{Context, HandOver, RunMode},
         run::{
             hand_over,
             pages::{guided::GuidedChoice, review::ReviewAction},
@@ -47,23 +48,12 @@ pub(crate) fn skipped_steps(cx: &Context, work: &HandOver) -> Vec<Step> {
     Step::BOOTSTRAP.into_iter().filter(is_skipped).collect()
 }
 
-/// The dialog's title and paragraphs.
-pub(crate) fn question(cx: &Context, work: &HandOver) -> (&'static str, Vec<String>) {
-    let steps: Vec<_> = skipped_steps(cx, work).into_iter().map(Step::title).collect();
-    let paragraphs = vec![
-        format!("The lab requires {} by hand.", list(&steps)),
-        "If quorate does that work, your report lists it as missing.".to_owned(),
-    ];
-    ("Skip required work?", paragraphs)
-}
-
 /// Asks first if `work` skips required steps.
 pub(crate) fn hand_over(cx: &mut Context, work: HandOver) -> Vec<Effect> {
     if skipped_steps(cx, &work).is_empty() {
         return hand_over::start(cx, work);
     }
-    cx.dialogs.push_front(Dialog::Choose { kind: DialogKind::SkipWork(work), selected: 0 });
-    Vec::new()
+    vec![Effect::Ask(LabDialog::SkipWork(work))]
 }
 
 /// Whether *Run all steps* on the Review page skips required work.

@@ -15,8 +15,8 @@ use crate::ui::screen::{
 
 /// The active key bindings of the topmost dialog, overlay or page.
 pub fn key_hints(model: &Model) -> Vec<KeyHint> {
-    if let Some(dialog) = model.dialogs.front() {
-        return with_global_hints(dialog.key_hints());
+    if let Some((open, view)) = model.dialog() {
+        return with_global_hints(open.key_hints(&view));
     }
 
     if model.overlay.is_some() && model.scroll.prompt.is_some() {

@@ -13,23 +13,25 @@ pub struct Pages {
 
 /// Calls a method of the current page, after putting the context and the state of the page's folder
 /// in front of its arguments: `page!(model, sidebar_title())`, or `page!(mut model, on_open())`.
+/// A `mut` call that returns no effects ends with the function that converts its result.
 macro_rules! page {
+    (mut $model:expr, $method:ident($($argument:expr),*)) => { page!(mut $model, $method($($argument),*), $crate::ui::screen::model::widen) };
     (mut $model:expr, $($call:tt)+) => { page!(@get_mut &mut *$model, $($call)+) };
-    (@$get:ident $model:expr, $method:ident($($argument:expr),*)) => {{
+    (@$get:ident $model:expr, $method:ident($($argument:expr),*), $convert:expr) => {{
         let Model { cx, pages, pacing, answers, live, lab, .. } = $model;
         if let Some(page) = pages.run.$get(cx.page) {
-            page.$method(cx, pacing, $($argument),*)
+            $convert(page.$method(cx, pacing, $($argument),*))
         } else if let Some(page) = pages.wizard.$get(cx.page) {
-            page.$method(cx, answers, $($argument),*)
+            $convert(page.$method(cx, answers, $($argument),*))
         } else if let Some(page) = pages.cluster.$get(cx.page) {
-            page.$method(cx, live, $($argument),*)
+            $convert(page.$method(cx, live, $($argument),*))
         } else if let Some(page) = pages.lab.$get(cx.page) {
-            page.$method(cx, lab, $($argument),*)
+            $convert(page.$method(cx, lab, $($argument),*))
         } else {
             unreachable!("no folder lists the page {:?}", cx.page)
         }
     }};
-    ($model:expr, $($call:tt)+) => { page!(@get &*$model, $($call)+) };
+    ($model:expr, $($call:tt)+) => { page!(@get &*$model, $($call)+, std::convert::identity) };
 }
 pub(crate) use page;
 

@@ -1,22 +1,19 @@
 //! The one-sentence status line: the current activity, or a notice such as an unbound key.
 
 use super::pages::page;
-use crate::{
-    runtime::ssh::prompt::HostKeyStatus,
-    ui::screen::{
-        Dialog, DialogKind, Model, Overlay, PageId,
-        cluster::live,
-        kit::keymap::{Command, KEYS},
-        replay,
-    },
+use crate::ui::screen::{
+    Model, Overlay, PageId,
+    cluster::live,
+    kit::keymap::{Command, KEYS},
+    replay,
 };
 
 pub fn status_line(model: &Model) -> String {
     if let Some(message) = &model.notice {
         return message.clone();
     }
-    if let Some(dialog) = model.dialogs.front() {
-        return dialog_status(dialog).to_owned();
+    if let Some((_, view)) = model.dialog() {
+        return view.status_line().to_owned();
     }
     if let Some(status) = overlay_status(model) {
         return status;
@@ -50,49 +47,6 @@ fn overlay_status(model: &Model) -> Option<String> {
         Overlay::Why | Overlay::Table | Overlay::Vitals | Overlay::Script => return None,
     };
     Some(status.to_owned())
-}
-
-/// The status line below a dialog.
-fn dialog_status(dialog: &Dialog) -> &'static str {
-    match dialog {
-        Dialog::Input { kind: DialogKind::Student { report: Some(_) }, .. } => {
-            "The report is saved. Enter adds your name to it."
-        }
-        Dialog::Input { kind: DialogKind::Student { report: None }, .. } => {
-            "The name goes into your run logs and your report. You can leave it empty."
-        }
-        Dialog::Choose { kind: DialogKind::Stop, .. } => "Still running. Ctrl-C stops it.",
-        Dialog::Choose { kind: DialogKind::Remedy { .. }, .. } => {
-            "Nothing is written yet. Afterwards, the node is tried again."
-        }
-        Dialog::Choose { kind: DialogKind::SkipWork(_), .. } => {
-            "The steps that you have finished stay yours."
-        }
-        Dialog::Choose { kind: DialogKind::Undo { .. }, .. } => "You can always do it again.",
-        Dialog::Input { kind: DialogKind::Bookmark, .. } => {
-            "Type a name and press Enter, or Esc to cancel."
-        }
-        Dialog::Input { kind: DialogKind::LoseQuorum { .. }, .. } => {
-            "Type the name and press Enter. Esc leaves it running."
-        }
-        Dialog::Input { .. } => "Type the name and press Enter. Esc changes nothing.",
-        Dialog::Choose { kind: DialogKind::HostKey(presented), .. }
-            if presented.status != HostKeyStatus::New =>
-        {
-            "Nothing is sent to a machine whose key has changed."
-        }
-        Dialog::Choose { kind: DialogKind::HostKey(_), .. } => {
-            "Nothing secret has been sent to this machine. Paste its key to compare."
-        }
-        Dialog::Choose { .. } if dialog.outline().yes_no.is_some() => {
-            "Nothing has been changed yet. Choose, or type y or n, and then press Enter."
-        }
-        Dialog::Choose { .. } => "Nothing has been changed yet.",
-        Dialog::Prompt(_) if dialog.takes_text() => {
-            "Kept in memory only: never written to disk, logged or recorded."
-        }
-        Dialog::Prompt(_) => "Nothing secret has been sent to this machine.",
-    }
 }
 
 pub fn unbound_key_message(model: &Model, command: Option<Command>) -> String {

@@ -23,7 +23,7 @@ pub(crate) fn is_idle(cx: &Context) -> bool {
     cx.run.changes.is_empty() && !cx.run.stopping && !cx.run.nodes.iter().any(is_busy)
 }
 
-pub(crate) fn start(cx: &mut Context, work: HandOver) -> Vec<Effect> {
+pub(crate) fn start<J, D>(cx: &mut Context, work: HandOver) -> Vec<Effect<J, D>> {
     match work {
         HandOver::Until { nodes, step } => {
             // A check that is under way delays the first sign of quorate's work.

@@ -1,10 +1,7 @@
 //! Pausing a run between its steps.
 
-use crate::{
-    event::Step,
-    runtime::engine::RunCommand,
-    ui::screen::frame::{Context, Effect},
-};
+use super::Effect;
+use crate::{event::Step, runtime::engine::RunCommand, ui::screen::frame::Context};
 
 #[derive(Debug, Default)]
 pub struct Pacing {

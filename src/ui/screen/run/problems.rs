@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{command_line, findings};
+use super::findings;
 use crate::{
     cluster::MemberName,
     event::{
@@ -15,7 +15,7 @@ use crate::{
         findings::{Diagnosis, FindingId, Fix, Tag, has_tag, placeholder},
         run_view::RunView,
     },
-    ui::screen::frame::Context,
+    ui::screen::frame::{Context, command_line},
 };
 
 /// A reason why the run stopped, ready for display.

@@ -5,15 +5,14 @@ use tui_input::InputRequest;
 
 use super::{on_command, pager, words};
 use crate::ui::screen::{
-    Effect, Exit, Model, RunCommand,
-    frame::dialog,
+    Exit, Model, RunCommand,
     kit::{
         field::{edit_for, typed_char},
         keymap::{Command, command_for, is_kept_from_shell, is_shell_prefix},
         outline::Control,
         word::Word,
     },
-    model::{pages::page, status_line},
+    model::{Effect, pages::page, status_line, widen},
     wizard::order as wizard,
 };
 
@@ -30,7 +29,7 @@ pub(super) fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
     let was_prefix = std::mem::replace(&mut by_hand.is_after_prefix, in_shell && is_prefix);
     let is_for_shell = if in_shell { !is_kept_from_shell(key) } else { is_prefix && was_prefix };
     if is_for_shell {
-        return by_hand.on_key(&mut model.cx, &mut model.lab, key);
+        return widen(by_hand.on_key(&mut model.cx, &mut model.lab, key));
     }
 
     let was_quit_pending = std::mem::take(&mut model.is_quit_pending);
@@ -145,8 +144,8 @@ pub(super) fn apply_edits(model: &mut Model, edits: &[InputRequest]) -> Vec<Effe
     }
 
     for edit in edits {
-        if !model.dialogs.is_empty() {
-            dialog::edit(model, *edit);
+        if let Some(open) = model.dialogs.front_mut() {
+            open.input.edit(*edit);
         } else if let Some(search) = &mut model.scroll.prompt {
             search.edit(*edit);
         }
@@ -156,8 +155,8 @@ pub(super) fn apply_edits(model: &mut Model, edits: &[InputRequest]) -> Vec<Effe
 
 /// Moves the focus to a control of [`Model::outline`].
 pub(super) fn focus_at(model: &mut Model, index: usize) -> Vec<Effect> {
-    if let Some(dialog) = model.dialogs.front_mut() {
-        dialog.select(index);
+    if let Some(open) = model.dialogs.front_mut() {
+        open.selected = index;
         return Vec::new();
     }
     page!(mut model, focus_at(index))

@@ -7,14 +7,14 @@ use ratatui::layout::Position;
 
 use super::{keys, pager};
 use crate::ui::screen::{
-    Effect, Model,
-    frame::mouse::Target,
+    Model,
+    frame::{dialog::ChoiceKind, mouse::Target},
     kit::{
         keymap::{Command, key_of},
         outline::Control,
         word::Word,
     },
-    model::pages::page,
+    model::{Effect, pages::page, widen},
     replay,
 };
 
@@ -65,7 +65,7 @@ fn advise_release(model: &mut Model, action: &str) {
 
 fn on_wheel(model: &mut Model, arrow: Command) -> Vec<Effect> {
     if model.shell_has_focus() {
-        return model.pages.lab.by_hand.on_wheel(&model.cx, &model.lab, arrow, WHEEL_LINES);
+        return widen(model.pages.lab.by_hand.on_wheel(&model.cx, &model.lab, arrow, WHEEL_LINES));
     }
     if model.overlay.is_some() && model.dialogs.is_empty() {
         for _ in 0..WHEEL_LINES {
@@ -116,7 +116,7 @@ fn on_click(model: &mut Model, position: Position) -> Vec<Effect> {
         Target::Chapter(ms) => return replay::seek(model, ms),
         Target::Node(index) if model.replay.is_some() => model.pick_node(index),
         Target::Node(index) => {
-            page!(mut model, select_node(index));
+            page!(mut model, select_node(index), std::convert::identity);
         }
         Target::Value { entry, index } if model.replay.is_none() => {
             effects = keys::focus_at(model, entry);
@@ -143,9 +143,8 @@ fn click_control(model: &mut Model, index: usize, position: Position) -> Vec<Eff
     };
 
     // Leaving a field can open a dialog, which this click must not answer.
-    let dialogs = model.dialogs.len();
     let mut effects = keys::focus_at(model, index);
-    if is_pressed && model.dialogs.len() == dialogs {
+    if is_pressed && !effects.iter().any(Effect::opens_dialog) {
         effects.extend(click_key(model, Command::Enter, position));
     }
     effects
@@ -167,8 +166,11 @@ fn click_key(model: &mut Model, command: Command, position: Position) -> Vec<Eff
 /// Whether a click may act as the key for `command`: only if an accidental click does no harm.
 fn is_harmless(model: &Model, command: Command) -> bool {
     use Command as C;
-    match (command, model.dialogs.front()) {
-        (C::Enter, Some(dialog)) => dialog.is_selection_harmless(),
+    match (command, model.dialog()) {
+        (C::Enter, Some((open, view))) => view
+            .choices()
+            .get(open.selected)
+            .is_some_and(|choice| choice.kind != ChoiceKind::Change),
         (C::Enter, None) => model.machines().may_break() || !page!(model, enter_changes_machines()),
         _ => matches!(
             command,

@@ -5,8 +5,11 @@ use std::{ops::ControlFlow, sync::Arc};
 use crate::{
     logic::run_view::RunView,
     ui::screen::{
-        Context, Effect, JobProgress, JobResult, Model, Msg,
+        Context, JobProgress, JobResult, Model, Msg,
+        cluster::{ClusterProgress, ClusterResult},
         frame::Computer,
+        lab::LabResult,
+        model::Effect,
         replay::{self, State},
         update,
     },
@@ -73,16 +76,16 @@ fn is_for_parent(msg: &Msg) -> bool {
         msg,
         Msg::Run(_)
             | Msg::EngineExited
-            | Msg::Progress(JobProgress::Transfer { .. })
+            | Msg::Progress(JobProgress::Cluster(ClusterProgress::Transfer { .. }))
             | Msg::Done(
                 JobResult::Refreshed(_)
-                    | JobResult::JournalRead { .. }
-                    | JobResult::RepairChecked(_)
-                    | JobResult::Observed(_)
-                    | JobResult::Backup(_)
-                    | JobResult::ApplicationsChecked(_)
-                    | JobResult::StatusChecked(_)
-                    | JobResult::Exercise(_),
+                    | JobResult::Cluster(ClusterResult::JournalRead { .. })
+                    | JobResult::Cluster(ClusterResult::RepairChecked(_))
+                    | JobResult::Lab(LabResult::Observed(_))
+                    | JobResult::Cluster(ClusterResult::Backup(_))
+                    | JobResult::Cluster(ClusterResult::ApplicationsChecked(_))
+                    | JobResult::Cluster(ClusterResult::StatusChecked(_))
+                    | JobResult::Lab(LabResult::Exercise(_)),
             )
             | Msg::Shell(..)
             | Msg::ShellSilent(..)

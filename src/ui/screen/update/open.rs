@@ -3,11 +3,11 @@
 use crate::{
     event::Step,
     ui::screen::{
-        Destination, Effect, Model, PageId,
+        Destination, Model, PageId,
         cluster::{live::folder, pages::commands::Commands},
         kit::scroll::Scroll,
         lab::repair_shell,
-        model::pages::page,
+        model::{Effect, pages::page, widen},
         wizard::order as wizard,
     },
 };
@@ -35,10 +35,10 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
             }
             _ => PageId::Run,
         },
-        Destination::Next => return wizard::go_forward(cx, answers),
-        Destination::Previous => return wizard::go_back(cx, answers),
+        Destination::Next => return widen(wizard::go_forward(cx, answers)),
+        Destination::Previous => return widen(wizard::go_back(cx, answers)),
         Destination::ByHand { node, step } => {
-            return model.pages.lab.by_hand.open(cx, lab, node, step);
+            return widen(model.pages.lab.by_hand.open(cx, lab, node, step));
         }
         Destination::BackTo { page, step } => {
             return_to(model, page, step);
@@ -52,7 +52,7 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
         }
         Destination::ImportAgain => {
             cx.page = PageId::Import;
-            return model.pages.wizard.import.discover();
+            return widen(model.pages.wizard.import.discover());
         }
         Destination::Edit(kind) => {
             model.pages.cluster.edit.begin(kind, cx.page);
@@ -87,11 +87,11 @@ fn open_shell(Model { cx, pages, live, lab, .. }: &mut Model) -> Vec<Effect> {
         return Vec::new();
     }
     if repair_shell::is_needed(cx, live, lab) {
-        return pages.lab.by_hand.open_repair(cx, lab);
+        return widen(pages.lab.by_hand.open_repair(cx, lab));
     }
 
     let Some(node) = cx.selected() else { return Vec::new() };
     let name = node.plan.name.clone();
     let step = node.step.or_else(|| cx.step()).unwrap_or(Step::Verify);
-    pages.lab.by_hand.open(cx, lab, name, step)
+    widen(pages.lab.by_hand.open(cx, lab, name, step))
 }

@@ -2,17 +2,22 @@
 
 use tui_input::InputRequest;
 
-use super::keys;
+use super::{dialogs, keys};
 use crate::{
     logic::machine_list,
-    ui::screen::{Effect, Model, PageId, frame::dialog, kit::word::Word, model::pages::page},
+    ui::screen::{
+        Model, PageId,
+        kit::word::Word,
+        model::{Effect, dialogs::Dialog, pages::page, widen},
+        wizard::WizardDialog,
+    },
 };
 
 pub(super) fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
     model.notice = None;
     model.word = Word::default();
     if model.shell_has_focus() {
-        return model.pages.lab.by_hand.paste(&model.cx, &model.lab, text);
+        return widen(model.pages.lab.by_hand.paste(&model.cx, &model.lab, text));
     }
 
     // Terminals send a carriage return for each line end of pasted text.
@@ -38,14 +43,23 @@ pub(super) fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
 
 /// Offers the text as a whole to the dialog or the page. Returns `None` if neither takes it.
 pub(super) fn offer(model: &mut Model, text: &str) -> Option<Vec<Effect>> {
-    if let Some(message) = dialog::compare_fingerprint(model, text) {
+    if let Some(message) = dialogs::compare_fingerprint(model, text) {
         model.notice = Some(message);
         return Some(Vec::new());
     }
 
     let is_for_page = match model.dialogs.front() {
-        Some(dialog) => dialog.presented_key().is_some(),
+        Some(open) => matches!(open.dialog, Dialog::Wizard(WizardDialog::HostKey(_))),
         None => model.overlay.is_none() && model.replay.is_none(),
     };
-    if is_for_page { page!(mut model, on_paste(text)) } else { None }
+    if !is_for_page {
+        return None;
+    }
+
+    let effects = page!(mut model, on_paste(text), |effects: Option<_>| effects.map(widen));
+    let Model { dialogs, answers, .. } = model;
+    dialogs.retain(
+        |open| !matches!(&open.dialog, Dialog::Wizard(dialog) if !dialog.is_needed(answers)),
+    );
+    effects
 }

@@ -9,8 +9,9 @@ use crate::{
         run_view::cluster::ClusterHealth,
     },
     ui::screen::{
-        Destination, Effect, Exit, Model, OpenedFrom, PageId, RunCommand,
+        Destination, Exit, Model, OpenedFrom, PageId, RunCommand,
         lab::{exercise, predictions},
+        model::{Effect, widen},
         view::exit_summary,
     },
 };
@@ -59,14 +60,9 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
     }
 
     let shell = model.pages.run.guided.on_record(&mut model.cx, record);
-    model
-        .pages
-        .lab
-        .by_hand
-        .on_event(&mut model.cx, &record.event)
-        .into_iter()
-        .chain(shell)
-        .collect()
+    let mut effects = widen(model.pages.lab.by_hand.on_event(&mut model.cx, &record.event));
+    effects.extend(widen(shell));
+    effects
 }
 
 /// Preflight is done. Returns the effect that leaves the Run page, if there is one.
@@ -96,7 +92,7 @@ fn on_verdict(model: &mut Model, ended: Ended, ms: u64) -> Vec<Effect> {
     }
 
     model.finished_ms = Some(ms);
-    let mut effects = exercise::on_verdict(&mut model.cx, &mut model.lab);
+    let mut effects = widen(exercise::on_verdict(&mut model.cx, &mut model.lab));
     model.sync();
     effects.extend(show_result(model));
     effects

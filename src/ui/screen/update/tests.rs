@@ -145,7 +145,7 @@ fn practice_preselects_guided_and_enter_runs_the_next_step() {
 fn the_first_ctrl_c_only_asks_and_the_third_stops_at_once() {
     let mut model = running_model();
     assert!(ctrl_c(&mut model).is_empty());
-    assert!(model.dialogs.front().is_some_and(Dialog::is_stop));
+    assert!(model.dialogs.front().is_some_and(OpenDialog::is_stop));
     let stop = ctrl_c(&mut model);
     assert!(matches!(stop.as_slice(), [Effect::Send(RunCommand::Stop { at_once: false })]));
     send_event(&mut model, 4, RunEvent::StopAsked { at_once: false });
@@ -296,7 +296,7 @@ fn a_pasted_fingerprint_is_compared_as_a_whole() {
         ("256 SHA256:ab root@n1 (ED25519)\n", 0),
     ] {
         update(&mut model, Msg::Paste(text.to_owned()));
-        assert_eq!(model.dialogs.front().map(Dialog::selected), Some(index), "{text}");
+        assert_eq!(model.dialogs.front().map(|open| open.selected), Some(index), "{text}");
     }
 }
 

@@ -5,13 +5,13 @@ use std::{mem::take, time::Duration};
 
 use super::{keys, on_command, pager, paste};
 use crate::ui::screen::{
-    Effect, Model, PageId,
+    Model, PageId,
     kit::{
         keymap::{Command, command_for_char},
         outline::{Control, Outline},
         word::Word,
     },
-    model::{pages::page, status_line},
+    model::{Effect, pages::page, status_line},
     wizard::order as wizard,
 };
 

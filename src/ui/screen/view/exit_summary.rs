@@ -8,10 +8,12 @@ use crate::{
     ui::screen::{
         Model,
         cluster::live::findings::{self, application_problems},
-        frame::PageId,
+        frame::{
+            PageId,
+            command_line::{self, lab_command},
+        },
         lab::additions,
         run::{
-            command_line::{self, lab_command},
             polls, problems,
             verification::{VerificationLevel, verification_level},
             widgets::member_table,

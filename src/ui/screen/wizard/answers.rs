@@ -7,7 +7,7 @@ pub mod draft;
 pub mod etcd;
 pub mod nodes;
 
-use super::menu_item::MenuItem;
+use super::Outcome;
 
 /// The state of each page that asks about a new cluster.
 #[derive(Debug, Default)]
@@ -20,5 +20,6 @@ pub struct Answers {
     pub etcd: etcd::State,
     /// The client addresses that the new cluster's firewalls admit.
     pub clients: clients::State,
-    pub menu_choice: Option<MenuItem>,
+    /// Set when the screen closes with `Exit::Done`.
+    pub outcome: Option<Outcome>,
 }

@@ -3,10 +3,10 @@
 //! Pages with nothing to ask are skipped. Going back reaches Access anyway, and loses no answer.
 
 use super::{
-    Answers,
+    Answers, Effect,
     answers::{access, certificates, clients, etcd, nodes},
 };
-use crate::ui::screen::frame::{Context, Effect, OpenedFrom, PageId, StepStatus};
+use crate::ui::screen::frame::{Context, OpenedFrom, PageId, StepStatus};
 
 /// The pages between Welcome and Review, in order, with their breadcrumb labels.
 pub(crate) const PAGES: &[(PageId, &str)] = &[

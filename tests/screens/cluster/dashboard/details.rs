@@ -14,7 +14,10 @@ use quorate::{
         steps::backup::status::{BackupStatus, NodeSchedule},
         survey::records::TimerState,
     },
-    ui::screen::{Effect, Job, JobResult, PageId, RunMode, cluster::live::backups::BackupReport},
+    ui::screen::{
+        Effect, Job, JobResult, PageId, RunMode,
+        cluster::{ClusterJob, ClusterResult, live::backups::BackupReport},
+    },
 };
 
 use super::{
@@ -39,7 +42,7 @@ fn with_patroni(scene: &mut Scene, ca: &str, host: &str) {
         client_status(Application::Patroni, ca, host),
         client_status(Application::Etcdctl, "new", "a"),
     ];
-    scene.finish(JobResult::ApplicationsChecked(Some(all)));
+    scene.finish(JobResult::Cluster(ClusterResult::ApplicationsChecked(Some(all))));
 }
 
 #[track_caller]
@@ -68,7 +71,9 @@ fn the_runs_warning_about_an_application_goes_once_that_is_connected_again() {
     let problem = client_status(Application::Patroni, "old", "a").finding(true).expect("a problem");
     scene.model.run.apply(&Record::new(0, problem));
     let checks = |scene: &mut Scene| {
-        scene.wait(1).iter().any(|effect| matches!(effect, Effect::Job(Job::CheckApplications)))
+        scene.wait(1).iter().any(|effect| {
+            matches!(effect, Effect::Job(Job::Cluster(ClusterJob::CheckApplications)))
+        })
     };
     assert!(checks(&mut scene) && !checks(&mut scene));
     assert_shows(&scene.model, &["Patroni is locked out"], &[]);
@@ -102,7 +107,7 @@ fn a_new_schedule_shows_its_first_backup_and_an_unseen_one_is_unknown() {
         (BackupStatus { unreachable, ..BackupStatus::default() }, "! unknown, 1 node not asked"),
     ] {
         let report = BackupReport::Listed { status, now_unix: MIDNIGHT - 3_600 };
-        scene.finish(JobResult::Backup(Box::new(report)));
+        scene.finish(JobResult::Cluster(ClusterResult::Backup(Box::new(report))));
         assert_has_row(&scene, row);
     }
 }
@@ -115,7 +120,7 @@ fn no_backup_is_a_warning_only_after_the_setup() {
         scene.model.mode = RunMode::Live;
 
         let report = BackupReport::Listed { status: BackupStatus::default(), now_unix: 0 };
-        scene.finish(JobResult::Backup(Box::new(report)));
+        scene.finish(JobResult::Cluster(ClusterResult::Backup(Box::new(report))));
         assert_has_row(&scene, row);
     }
 }

@@ -10,8 +10,13 @@ use quorate::{
         steps::Operation,
     },
     ui::screen::{
-        Artifact, CertificateFiles, Effect, Exit, Job, JobError, JobResult, RunMode,
-        cluster::{fixes, live::repair_options::RepairOptions, pages::cluster::ClusterAction},
+        Effect, Exit, Job, JobError, JobResult, RunMode,
+        cluster::{
+            ClusterJob, ClusterResult, fixes,
+            jobs::{Artifact, CertificateFiles},
+            live::repair_options::RepairOptions,
+            pages::cluster::ClusterAction,
+        },
     },
 };
 
@@ -33,7 +38,10 @@ fn with_fault(signs: &str, diagnoses: impl IntoIterator<Item = Diagnosis>) -> Sc
     assert!(starts_check(&scene.poll(signs)));
 
     let findings = diagnoses.into_iter().map(|found| found.for_cluster("pg").into()).collect();
-    scene.finish(JobResult::RepairChecked(RepairOptions { findings, ..RepairOptions::default() }));
+    scene.finish(JobResult::Cluster(ClusterResult::RepairChecked(RepairOptions {
+        findings,
+        ..RepairOptions::default()
+    })));
     scene
 }
 
@@ -101,7 +109,9 @@ fn a_long_headline_and_seven_members_leave_room_for_the_whole_remedy() {
 #[test]
 fn a_cluster_that_nobody_reaches_is_checked_too_and_a_failed_check_says_why() {
     let mut scene = with_fault("ttt", []);
-    scene.finish(JobResult::RepairChecked(RepairOptions::failed("ca.pem is missing")));
+    scene.finish(JobResult::Cluster(ClusterResult::RepairChecked(RepairOptions::failed(
+        "ca.pem is missing",
+    ))));
     assert_shows(&scene.model, &["could not run: ca.pem is missing."], &["no cause"]);
 }
 
@@ -119,9 +129,13 @@ fn a_new_ca_is_saved_only_after_a_question_and_then_checked() {
     key(&mut scene.model, KeyCode::Down);
     let artifact = Artifact::Files(CertificateFiles::NewCa);
     let effects = enter(&mut scene.model);
-    assert!(matches!(&effects[..], [Effect::Job(Job::SaveArtifact(saved))] if *saved == artifact));
+    assert!(
+        matches!(&effects[..], [Effect::Job(Job::Cluster(ClusterJob::SaveArtifact(saved)))] if *saved == artifact)
+    );
 
-    let saved = |result| JobResult::ArtifactSaved { artifact: artifact.clone(), result };
+    let saved = |result| {
+        JobResult::Cluster(ClusterResult::ArtifactSaved { artifact: artifact.clone(), result })
+    };
     assert!(matches!(scene.finish(saved(Ok(String::new())))[..], [Effect::Exit(Exit::Check)]));
     assert!(scene.finish(saved(Err(JobError::new("the disk is full")))).is_empty());
     assert_shows(&scene.model, &["The disk is full."], &[]);

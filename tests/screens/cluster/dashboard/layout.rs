@@ -7,7 +7,7 @@ use quorate::{
         export::svg,
         screen::{
             JobResult,
-            cluster::{live::backups::BackupReport, pages::cluster::ClusterAction},
+            cluster::{ClusterResult, live::backups::BackupReport, pages::cluster::ClusterAction},
         },
     },
 };
@@ -36,7 +36,10 @@ fn watched(members: usize) -> Scene {
     let node = &scene.model.run.nodes[0].plan.name;
     let backups = vec![BackupEntry::parse(node, "10800 5 /new.db").expect("a backup")];
     let status = BackupStatus { backups, ..BackupStatus::default() };
-    scene.finish(JobResult::Backup(Box::new(BackupReport::Listed { status, now_unix: 43_200 })));
+    scene.finish(JobResult::Cluster(ClusterResult::Backup(Box::new(BackupReport::Listed {
+        status,
+        now_unix: 43_200,
+    }))));
     scene
 }
 

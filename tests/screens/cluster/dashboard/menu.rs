@@ -7,6 +7,7 @@ use quorate::{
     ui::screen::{
         Effect, Exit, JobResult, Msg, PageId, RunMode,
         cluster::{
+            ClusterResult,
             live::repair_options::RepairOptions,
             pages::cluster::{ClusterAction, choices},
         },
@@ -38,7 +39,7 @@ fn press(scene: &mut Scene, key: KeyCode) -> Vec<Effect> {
 fn enter_starts_nothing_once_its_entry_is_gone() {
     let mut scene = for_patroni();
     scene.poll("++t");
-    scene.finish(JobResult::RepairChecked(RepairOptions::default()));
+    scene.finish(JobResult::Cluster(ClusterResult::RepairChecked(RepairOptions::default())));
     scene.poll("++t");
     assert_shows(&scene.model, &["The menu has changed.", "Shell"], &["▸ Shell", "Connect"]);
     assert!(press(&mut scene, KeyCode::Enter).is_empty());
@@ -60,7 +61,7 @@ fn an_entry_that_stays_keeps_the_selection() {
     press(&mut scene, KeyCode::Right);
     for signs in ["+++", "++x", "++x", "+++"] {
         scene.poll(signs);
-        scene.finish(JobResult::RepairChecked(CAN_REPAIR));
+        scene.finish(JobResult::Cluster(ClusterResult::RepairChecked(CAN_REPAIR)));
         assert_shows(&scene.model, &["▸ Make changes"], &[]);
     }
 }
@@ -70,7 +71,7 @@ fn repair_is_selected_only_after_the_menu_has_shown_no_selection() {
     let mut scene = for_patroni();
     scene.poll("++x");
     assert_eq!(scene.model.pages.cluster.dashboard.selected(&scene.model, &scene.model.live), None);
-    scene.finish(JobResult::RepairChecked(CAN_REPAIR));
+    scene.finish(JobResult::Cluster(ClusterResult::RepairChecked(CAN_REPAIR)));
     assert!(matches!(press(&mut scene, KeyCode::Enter)[..], [Effect::Exit(Exit::Repair)]));
     scene.poll("+++");
     assert!(press(&mut scene, KeyCode::Enter).is_empty());
@@ -179,7 +180,7 @@ fn the_repair_takes_a_selection_that_the_user_has_not_moved() {
     assert_shows(&scene.model, &["▸ Make changes"], &[]);
 
     scene.poll("++x");
-    scene.finish(JobResult::RepairChecked(CAN_REPAIR));
+    scene.finish(JobResult::Cluster(ClusterResult::RepairChecked(CAN_REPAIR)));
     assert_eq!(entries(&scene)[0], "Repair");
     assert_shows(&scene.model, &["▸ Repair"], &[]);
 }

@@ -13,7 +13,11 @@ use quorate::{
         status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
         survey::journal::JournalTail,
     },
-    ui::screen::{Capabilities, Context, Effect, Job, JobResult, Model, Msg, RunMode, update},
+    ui::screen::{
+        Capabilities, Context, Effect, Job, JobResult, Model, Msg, RunMode,
+        cluster::{ClusterJob, ClusterResult},
+        update,
+    },
 };
 
 use crate::{HEALTHY, model_at};
@@ -157,7 +161,11 @@ impl Scene {
 
     /// Answers the next poll, and returns the effects of that.
     pub(super) fn poll(&mut self, signs: &str) -> Vec<Effect> {
-        assert!(self.wait(3).iter().any(|effect| matches!(effect, Effect::Job(Job::Refresh))));
+        assert!(
+            self.wait(3)
+                .iter()
+                .any(|effect| matches!(effect, Effect::Job(Job::Cluster(ClusterJob::Refresh))))
+        );
         self.revision += 40 + (self.model.now.as_secs() % 45).abs_diff(22) * 6;
         self.finish(JobResult::Refreshed(Box::new(self.status(signs))))
     }
@@ -175,6 +183,9 @@ impl Scene {
     pub(super) fn read_journal(&mut self) {
         self.wait(0);
         let node = self.model.selected().expect("a node").plan.name.clone();
-        self.finish(JobResult::JournalRead { node, tail: Ok(JournalTail::parse(JOURNAL)) });
+        self.finish(JobResult::Cluster(ClusterResult::JournalRead {
+            node,
+            tail: Ok(JournalTail::parse(JOURNAL)),
+        }));
     }
 }

@@ -1,6 +1,9 @@
 //! A course as a whole: its list, its exam, and a teacher's own texts.
 
-use quorate::{app::report_file::SavedReport, ui::screen::lab::menu::MenuEntry};
+use quorate::{
+    app::report_file::SavedReport,
+    ui::screen::lab::{LabJob, LabResult, menu::MenuEntry},
+};
 
 use super::*;
 use crate::shared::snapshots::assert_snapshot;
@@ -13,10 +16,10 @@ fn the_list_leads_from_the_setup_to_the_report() {
     assert_snapshot!("course-start", lab.text());
     lab.press(&[KeyCode::End]);
     let effects = update(&mut lab.model, Msg::Key(Enter.into()));
-    assert!(matches!(effects[..], [Effect::Job(Job::Report)]));
+    assert!(matches!(effects[..], [Effect::Job(Job::Lab(LabJob::Report))]));
     let saved =
         SavedReport { path: "/home/ada/report.md".into(), unanswered: Some(7), lacks_name: false };
-    lab.send(Msg::Done(JobResult::ReportWritten(Ok(saved))));
+    lab.send(Msg::Done(LabResult::ReportWritten(Ok(saved)).into()));
     assert_snapshot!("course-report", lab.text());
     lab.press(&[Char('w')]);
     lab.assert_shows(&["1. Which of the things", "7. How many of these members"], &["8. "]);
@@ -191,12 +194,12 @@ fn without_a_course_the_list_has_no_locked_exercise() {
 fn a_report_from_a_universitys_machines_asks_for_the_name() {
     let mut lab = on_own_machines();
     let saved = SavedReport { path: "report.md".into(), unanswered: None, lacks_name: true };
-    lab.send(Msg::Done(JobResult::ReportWritten(Ok(saved))));
+    lab.send(Msg::Done(LabResult::ReportWritten(Ok(saved)).into()));
     lab.assert_shows(&["Your name"], &["token"]);
 
     lab.press(&[Char('J'), Char('o')]);
     let effects = update(&mut lab.model, Msg::Key(Enter.into()));
-    assert!(matches!(&effects[..], [Effect::Job(Job::SignReport { path, student })]
+    assert!(matches!(&effects[..], [Effect::Job(Job::Lab(LabJob::SignReport { path, student }))]
         if path.ends_with("report.md") && student.to_string() == "Jo"));
 }
 

@@ -21,7 +21,7 @@ use quorate::{
             RunMode,
             cluster::pages::cluster::{ClusterAction, choices},
             lab::{
-                LabState,
+                LabJob, LabResult, LabState,
                 exercise::{Attempt, ExerciseJob, ExerciseReport},
                 menu::MenuEntry,
             },
@@ -107,9 +107,9 @@ impl Lab {
                         self.emit(event);
                     }
                 }
-                Effect::Job(Job::Exercise(job)) => {
+                Effect::Job(Job::Lab(LabJob::Exercise(job))) => {
                     let report = self.run(job);
-                    self.send(Msg::Done(JobResult::Exercise(report)));
+                    self.send(Msg::Done(LabResult::Exercise(report).into()));
                 }
                 Effect::ShellInput(_, bytes) => self.typed = String::from_utf8_lossy(&bytes).into(),
                 Effect::Exit(exit) => self.exit = Some(exit),

@@ -2,7 +2,7 @@
 
 use quorate::{
     runtime::ssh::prompt::HostKeyStatus,
-    ui::screen::{Choice, Model, Msg, PageId, update, wizard::answers::nodes::LoginStage},
+    ui::screen::{Model, Msg, PageId, frame::Choice, update, wizard::answers::nodes::LoginStage},
 };
 
 use super::{
@@ -173,7 +173,7 @@ fn promise_a_changed_or_revoked_key_is_never_accepted() {
     for mut model in [changed(), with_status(HostKeyStatus::Revoked(known_hosts(9)))] {
         assert!(paste(&mut model, FINGERPRINTS[1]).is_empty());
         assert!(type_keys(&mut model, "yes\n\n").is_empty());
-        assert_eq!(model.dialogs[0].choices(), [Choice::Cancel]);
+        assert_eq!(model.dialog().expect("a dialog").1.choices(), [Choice::cancel()]);
         assert!(type_keys(&mut model, "y\n").is_empty());
         assert_eq!(model.page, PageId::HostKeys);
     }

@@ -10,8 +10,13 @@ use quorate::{
         ssh::connect::{AuthMethod, RootAccess},
     },
     ui::screen::{
-        Context, Effect, Job, JobError, JobProgress, JobResult, Model, Msg, PageId, update,
-        wizard::answers::nodes::{LoginResult, LoginStage},
+        Context, Effect, Job, JobError, JobProgress, Model, Msg, PageId,
+        lab::LabResult,
+        update,
+        wizard::{
+            WizardJob, WizardProgress, WizardResult,
+            answers::nodes::{LoginResult, LoginStage},
+        },
     },
 };
 
@@ -45,7 +50,7 @@ pub(crate) fn welcome() -> Model {
         message: says.to_owned(),
         remedy: way_out.to_owned(),
     };
-    update(&mut model, Msg::Done(JobResult::HostChecked(checks.map(check).into())));
+    update(&mut model, Msg::Done(WizardResult::HostChecked(checks.map(check).into()).into()));
     for (name, machines, verdict, says, when, unfinished) in [
         (
             "icc-etcd",
@@ -77,7 +82,7 @@ pub(crate) fn welcome() -> Model {
             file: format!("/home/ops/{name}/cluster.toml").into(),
             unfinished,
         };
-        update(&mut model, Msg::Progress(JobProgress::ClusterFound(known)));
+        update(&mut model, Msg::Progress(WizardProgress::ClusterFound(known).into()));
     }
     model
 }
@@ -109,7 +114,10 @@ pub(crate) fn nodes() -> Model {
     key(&mut model, KeyCode::Down);
     key(&mut model, KeyCode::Enter);
     let effects = update(&mut model, Msg::Paste(PASTED.to_owned()));
-    let tried = effects.iter().filter(|e| matches!(e, Effect::Job(Job::TryLogin(_)))).count();
+    let tried = effects
+        .iter()
+        .filter(|e| matches!(e, Effect::Job(Job::Wizard(WizardJob::TryLogin(_)))))
+        .count();
     assert_eq!(tried, 4, "every row but the one with the typo is tried");
     let within = |took_ms, ahead_ms| logged_in(RootAccess::Sudo, took_ms, Some(facts(ahead_ms)));
     let out = |at, reason: &str| LoginResult::Failed { stage: at, reason: reason.to_owned() };
@@ -119,7 +127,7 @@ pub(crate) fn nodes() -> Model {
         ("198.18.30.34", within(9, 1400)),
     ] {
         let address = address.parse().expect("an address");
-        update(&mut model, Msg::Done(JobResult::LoginFinished { address, login: tried }));
+        update(&mut model, Msg::Done(WizardResult::LoginFinished { address, login: tried }.into()));
     }
     model
 }
@@ -132,10 +140,13 @@ pub(crate) fn etcd() -> Model {
         let tried = logged_in(RootAccess::Sudo, 12, Some(facts(0)));
         update(
             &mut model,
-            Msg::Done(JobResult::LoginFinished {
-                address: address.parse().expect("one"),
-                login: tried,
-            }),
+            Msg::Done(
+                WizardResult::LoginFinished {
+                    address: address.parse().expect("one"),
+                    login: tried,
+                }
+                .into(),
+            ),
         );
     }
     (0..2).for_each(|_| key(&mut model, KeyCode::Enter));
@@ -155,9 +166,12 @@ pub(crate) fn building() -> [Model; 2] {
     let mut failed = Model::from(Context { page: PageId::Building, ..Context::default() });
     update(
         &mut failed,
-        Msg::Done(JobResult::BuildFinished(Err(JobError::new(
-            "E: Unable to locate package\nis the network up?",
-        )))),
+        Msg::Done(
+            LabResult::BuildFinished(Err(JobError::new(
+                "E: Unable to locate package\nis the network up?",
+            )))
+            .into(),
+        ),
     );
     [model, failed]
 }

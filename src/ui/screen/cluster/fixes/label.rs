@@ -137,9 +137,3 @@ fn describe_repair(cx: &Context) -> String {
     };
     format!("Start etcd on {members}. The plan comes first.")
 }
-
-pub(crate) fn new_ca_question() -> (&'static str, Vec<String>) {
-    let text = "This saves a new CA and new certificates in the cluster's folder. The old files \
-                get dated names. No member changes yet: the menu then leads through each step.";
-    ("Create a new CA?", vec![text.to_owned()])
-}

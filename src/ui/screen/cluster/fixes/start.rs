@@ -10,11 +10,11 @@ use crate::{
     },
     ui::screen::{
         cluster::{
-            Live,
+            ClusterDialog, ClusterJob, Effect, Live,
+            jobs::{Artifact, CertificateFiles},
             operations::{self, COMPACT},
         },
-        frame::{Context, Destination, Dialog, DialogKind, Effect, Exit, JobError, PageId},
-        model::job::{Artifact, CertificateFiles, Job},
+        frame::{Context, Destination, Exit, JobError, PageId},
     },
 };
 
@@ -22,7 +22,7 @@ use crate::{
 pub(crate) fn start(cx: &mut Context, live: &mut Live, kind: FixKind) -> Vec<Effect> {
     let Some(offer) = find(cx, live, kind) else { return Vec::new() };
     let open = |page| vec![Effect::Open(Destination::Page(page))];
-    let save = |artifact| vec![Effect::Job(Job::SaveArtifact(artifact))];
+    let save = |artifact| vec![Effect::Job(ClusterJob::SaveArtifact(artifact))];
 
     let is_advised = offer.is_advised();
     match offer.fix {
@@ -66,11 +66,8 @@ pub(crate) fn start(cx: &mut Context, live: &mut Live, kind: FixKind) -> Vec<Eff
         Fix::IssueCertificates => save(Artifact::Files(CertificateFiles::Missing)),
         Fix::RequestCertificates => save(Artifact::Files(CertificateFiles::Requests)),
 
-        Fix::NewCa => ask(cx, Dialog::Choose { kind: DialogKind::NewCa, selected: 0 }),
-        Fix::Reset => {
-            let name = cx.run.started.as_ref().map(|run| run.cluster.to_string());
-            ask(cx, Dialog::undo_all(name.unwrap_or_default()))
-        }
+        Fix::NewCa => vec![Effect::Ask(ClusterDialog::NewCa)],
+        Fix::Reset => vec![Effect::Ask(ClusterDialog::undo_all(cx))],
     }
 }
 
@@ -89,9 +86,7 @@ pub(crate) fn on_files_written(
 ) -> Vec<Effect> {
     let path = match result {
         Ok(path) => path,
-        Err(error) => {
-            return ask(cx, Dialog::Choose { kind: DialogKind::NotSaved(error), selected: 0 });
-        }
+        Err(error) => return vec![Effect::Ask(ClusterDialog::NotSaved(error))],
     };
 
     let has_failed_change = shows_failed_change(cx, live);
@@ -125,11 +120,6 @@ pub(crate) fn after_new_certificates(cx: &Context, live: &Live) -> Exit {
         Operation::Defragment(_) | Operation::Reset { .. } => false,
     };
     if continues && shows_failed_change(cx, live) { Exit::Requested } else { Exit::Repair }
-}
-
-fn ask(cx: &mut Context, dialog: Dialog) -> Vec<Effect> {
-    cx.dialogs.push_front(dialog);
-    Vec::new()
 }
 
 /// The request that has failed, or else a plain `up`. A finished restore must never run again.

@@ -9,9 +9,8 @@ use crate::{
         findings::Diagnosis,
     },
     ui::screen::{
-        cluster::Live,
-        frame::{Context, Effect, PageId},
-        model::job::Job,
+        cluster::{ClusterJob, Effect, Live},
+        frame::{Context, PageId},
         run::polls,
     },
 };
@@ -41,9 +40,9 @@ pub(crate) fn tick(cx: &Context, live: &mut Live) -> Vec<Effect> {
     }
 
     live.applications.checked_at = Some(cx.now);
-    let mut effects = vec![Effect::Job(Job::CheckApplications)];
+    let mut effects = vec![Effect::Job(ClusterJob::CheckApplications)];
     if polls::is_visible(cx) && !polls::is_cut_off(cx) {
-        effects.push(Effect::Job(Job::CheckStatus));
+        effects.push(Effect::Job(ClusterJob::CheckStatus));
     }
     effects
 }
@@ -103,17 +102,4 @@ pub(crate) fn detect(cx: &Context, live: &Live) -> impl Iterator<Item = Diagnosi
 /// Whether [`detect`] is newer than the run's findings about applications.
 pub(crate) fn are_checked(live: &Live) -> bool {
     live.applications.statuses.is_some()
-}
-
-/// The dialog that comes before any of the client's files is written.
-pub(crate) fn question(client: &Client, needs_key: bool) -> (&'static str, Vec<String>) {
-    let text = if needs_key {
-        format!(
-            "{client} gets its settings and a private key, unless its key is still good. Anyone \
-             with that key can connect to the cluster."
-        )
-    } else {
-        format!("{client} gets its settings. It needs no private key.")
-    };
-    ("Connect this application?", vec![text])
 }

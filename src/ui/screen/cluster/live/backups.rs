@@ -9,9 +9,8 @@ use crate::{
         status::{BackupEntry, BackupStatus},
     },
     ui::screen::{
-        cluster::Live,
-        frame::{Context, Effect, JobError, PageId},
-        model::job::Job,
+        cluster::{ClusterJob, Effect, Live},
+        frame::{Context, JobError, PageId},
         run::polls,
     },
 };
@@ -68,7 +67,11 @@ pub(crate) fn tick(cx: &Context, live: &mut Live) -> Option<Effect> {
     }
 
     live.backups.polled_at = Some(cx.now);
-    Some(Effect::Job(Job::Backup(if lacks_listing { BackupJob::List } else { BackupJob::Poll })))
+    Some(Effect::Job(ClusterJob::Backup(if lacks_listing {
+        BackupJob::List
+    } else {
+        BackupJob::Poll
+    })))
 }
 
 /// While no node can be asked, the last listing is the best one.
@@ -88,11 +91,4 @@ pub(crate) fn on_listed(cx: &mut Context, live: &mut Live, status: BackupStatus,
 pub fn listing<'a>(cx: &Context, live: &'a Live) -> Option<(&'a BackupStatus, i64)> {
     let Listing { status, epoch_unix } = live.backups.listing.as_ref()?;
     Some((status, epoch_unix + cx.now.as_secs().cast_signed()))
-}
-
-/// The dialog that Enter on a backup opens.
-pub(crate) fn question() -> (&'static str, Vec<String>) {
-    let text = "A rehearsal restores it into a scratch etcd on one node, and leaves the cluster \
-                alone. A restore first shows its plan, and what would be lost.";
-    ("Rehearse or restore this backup?", vec![text.to_owned()])
 }

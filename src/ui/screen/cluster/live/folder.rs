@@ -6,9 +6,8 @@ use crate::{
     event::Intent,
     logic::findings::{Diagnosis, FindingId, Key, found, values},
     ui::screen::{
-        cluster::Live,
-        frame::{Context, Effect, Exit, JobError, PageId},
-        model::job::Job,
+        cluster::{ClusterJob, Effect, Live},
+        frame::{Context, Exit, JobError, PageId},
         run::polls,
     },
 };
@@ -29,7 +28,7 @@ pub(crate) fn tick(cx: &Context, live: &mut Live) -> Option<Effect> {
         return None;
     }
     live.folder.watched_at = Some(cx.now);
-    Some(Effect::Job(Job::WatchFolder))
+    Some(Effect::Job(ClusterJob::WatchFolder))
 }
 
 pub(crate) fn on_watched(
@@ -47,7 +46,7 @@ pub(crate) fn on_watched(
 /// Whether a new check would take nothing from the user, such as a dialog or the reason for a failure.
 pub(super) fn may_check_again(cx: &Context) -> bool {
     let has_result = cx.succeeded() || (cx.run.has_intent(Intent::Check) && cx.run.ended.is_some());
-    let is_on_top = cx.page == PageId::Cluster && cx.overlay.is_none() && cx.dialogs.is_empty();
+    let is_on_top = cx.page == PageId::Cluster && cx.overlay.is_none() && cx.dialog_count == 0;
     cx.capabilities.folder
         && has_result
         && is_on_top

@@ -7,9 +7,8 @@ use crate::{
     cluster::MemberName,
     logic::survey::journal::JournalTail,
     ui::screen::{
-        cluster::Live,
-        frame::{Context, Effect, JobError, Overlay, PageId},
-        model::job::Job,
+        cluster::{ClusterJob, Effect, Live},
+        frame::{Context, JobError, Overlay, PageId},
         run::polls,
     },
 };
@@ -84,7 +83,7 @@ pub(super) fn tick(cx: &Context, live: &mut Live) -> Option<Effect> {
     }
     state.is_pending = true;
     let cursor = state.tail.iter().flatten().map(|tail| tail.cursor.clone()).collect();
-    Some(Effect::Job(Job::ReadJournal { node, cursor }))
+    Some(Effect::Job(ClusterJob::ReadJournal { node, cursor }))
 }
 
 pub(crate) fn on_read(

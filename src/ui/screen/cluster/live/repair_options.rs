@@ -13,9 +13,8 @@ use crate::{
         training::exercise,
     },
     ui::screen::{
-        cluster::Live,
-        frame::{Context, Effect, JobError},
-        model::job::Job,
+        cluster::{ClusterJob, Effect, Live},
+        frame::{Context, JobError},
         run::{
             findings::{DiagnosedFinding, of_run},
             polls,
@@ -119,7 +118,7 @@ pub(super) fn on_poll(cx: &Context, live: &mut Live, is_first_poll: bool) -> Opt
     state.had_shell = has_shell;
 
     state.is_pending = state.checked_at.is_none_or(|last| cx.now >= last + RECHECK_INTERVAL);
-    state.is_pending.then_some(Effect::Job(Job::CheckRepair))
+    state.is_pending.then_some(Effect::Job(ClusterJob::CheckRepair))
 }
 
 pub(crate) fn on_checked(cx: &mut Context, live: &mut Live, repair_options: RepairOptions) {

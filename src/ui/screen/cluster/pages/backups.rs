@@ -13,22 +13,19 @@ use crate::{
     },
     ui::screen::{
         cluster::{
-            Live,
+            ClusterDialog, ClusterJob, Effect, Live,
             edits::EditKind,
             fixes,
             live::backups::{self, BackupJob, BackupReport},
         },
         frame::{
-            Context, Destination, Dialog, DialogKind, Effect, Exit, Form, JobError, Overlay, Page,
-            PageId, Question,
-            dialog::choice::Choice,
+            Context, Destination, Exit, Form, JobError, Overlay, Page, PageId, Question,
             form::{controls::Controls, focus::Focus},
             prose,
         },
         kit::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
-        model::job::Job,
         run::widgets::lesson as lesson_view,
     },
 };
@@ -103,7 +100,7 @@ impl Backups {
             BackupReport::Finished(result) => {
                 self.job = None;
                 self.result = Some(result);
-                return vec![Effect::Job(Job::Backup(BackupJob::List))];
+                return vec![Effect::Job(ClusterJob::Backup(BackupJob::List))];
             }
             BackupReport::Opened(snapshot) => {
                 return Effect::start(Operation::Restore(snapshot));
@@ -123,10 +120,10 @@ impl Backups {
         }
     }
 
-    fn start(&mut self, label: &'static str, job: BackupJob) -> Vec<Effect> {
+    pub(crate) fn start(&mut self, label: &'static str, job: BackupJob) -> Vec<Effect> {
         self.job = Some(RunningJob { label, progress: None, notice: None });
         self.result = None;
-        vec![Effect::Job(Job::Backup(job))]
+        vec![Effect::Job(ClusterJob::Backup(job))]
     }
 }
 
@@ -171,10 +168,7 @@ impl Form<Live> for Backups {
             (Some(Control::RestoreNewest), Some(entry)) => {
                 return self.start("Verifying", BackupJob::Open(entry));
             }
-            (_, Some(entry)) => {
-                cx.dialogs
-                    .push_front(Dialog::Choose { kind: DialogKind::Backup(entry), selected: 0 });
-            }
+            (_, Some(entry)) => return vec![Effect::Ask(ClusterDialog::Backup(entry))],
             (_, None) => cx.notice = Some("No such backup has been found.".to_owned()),
         }
         Vec::new()
@@ -226,29 +220,11 @@ impl Page<Live> for Backups {
         }
     }
 
-    fn on_answer(
-        &mut self,
-        _: &mut Context,
-        _: &mut Live,
-        kind: DialogKind,
-        choice: Choice,
-    ) -> Vec<Effect> {
-        match (kind, choice) {
-            (DialogKind::Backup(entry), Choice::Rehearse) => {
-                self.start("Rehearsing", BackupJob::Rehearse(entry))
-            }
-            (DialogKind::Backup(entry), Choice::Restore) => {
-                self.start("Verifying", BackupJob::Open(entry))
-            }
-            _ => Vec::new(),
-        }
-    }
-
     fn on_open(&mut self, cx: &mut Context, live: &mut Live) -> Vec<Effect> {
         if !std::mem::take(&mut self.is_scheduling) {
             *self = Self { suggests_restore: needs_restore(cx, live), ..Self::default() };
         }
-        vec![Effect::Job(Job::Backup(BackupJob::List))]
+        vec![Effect::Job(ClusterJob::Backup(BackupJob::List))]
     }
 
     fn draw(&self, cx: &Context, live: &Live, theme: &Theme, parts: &Parts, buf: &mut Buffer) {

@@ -5,9 +5,9 @@ use ratatui::buffer::Buffer;
 use crate::{
     logic::steps::Operation,
     ui::screen::{
-        cluster::{Live, edits::EditKind, fixes::is_unmanaged, operations},
+        cluster::{Effect, Live, edits::EditKind, fixes::is_unmanaged, operations},
         frame::{
-            Context, Destination, Effect, Exit, Form, Page, PageId, Question,
+            Context, Destination, Exit, Form, Page, PageId, Question,
             form::{controls::Controls, focus::Focus, view::FormView},
             sidebar,
         },

@@ -20,7 +20,7 @@ use crate::{
     logic::findings::Diagnosis,
     ui::screen::{
         cluster::{
-            Live,
+            Effect, Live,
             edits::EditKind,
             fixes,
             live::{
@@ -30,9 +30,8 @@ use crate::{
             },
         },
         frame::{
-            Context, Destination, DialogKind, Effect, Exit, Form, JobError, OpenedFrom, Overlay,
-            Page, PageId, Question, ReplaySource, buttons as menu,
-            dialog::choice::Choice,
+            Context, Destination, Exit, Form, JobError, OpenedFrom, Overlay, Page, PageId,
+            Question, ReplaySource, buttons as menu,
             form::{controls::Controls, focus::Focus},
             sidebar,
         },
@@ -440,16 +439,6 @@ impl Page<Live> for Cluster {
             }
         }
         Vec::new()
-    }
-
-    fn on_answer(
-        &mut self,
-        _: &mut Context,
-        _: &mut Live,
-        kind: DialogKind,
-        choice: Choice,
-    ) -> Vec<Effect> {
-        if choice == Choice::Write { self.failure.on_answer(kind) } else { Vec::new() }
     }
 
     fn fills_window(&self, _: &Context, _: &Live) -> bool {

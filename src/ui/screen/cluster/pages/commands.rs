@@ -11,9 +11,9 @@ use ratatui::{
 use crate::{
     logic::findings::{Diagnosis, ManualStep},
     ui::screen::{
-        cluster::Live,
+        cluster::{Effect, Live},
         frame::{
-            Context, Destination, Effect, Exit, Form, Page, PageId, StepStatus,
+            Context, Destination, Exit, Form, Page, PageId, StepStatus,
             form::{controls::Controls, focus::Focus},
             sidebar,
         },

@@ -15,11 +15,9 @@ use crate::{
         spec::Application,
     },
     ui::screen::{
-        cluster::{Live, fixes, live::applications},
+        cluster::{ClusterDialog, ClusterJob, Effect, Live, fixes, live::applications},
         frame::{
-            Context, Destination, Dialog, DialogKind, Effect, Exit, Form, JobError, Overlay, Page,
-            PageId, Question,
-            dialog::choice::Choice,
+            Context, Destination, Exit, Form, JobError, Overlay, Page, PageId, Question,
             form::{controls::Controls, focus::Focus},
             sidebar,
         },
@@ -27,7 +25,6 @@ use crate::{
             field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
             text, theme::Theme,
         },
-        model::job::Job,
         run::kubernetes,
     },
 };
@@ -132,6 +129,16 @@ impl Connect {
         }
     }
 
+    /// The user has agreed to connect `client`.
+    pub(crate) fn on_confirmed(&mut self, client: Client) -> Vec<Effect> {
+        if self.naming.take().is_some() {
+            self.name = Field::default();
+        }
+        self.focus.set(Control::Client(client.clone()));
+        self.busy_with = Some(client.clone());
+        vec![Effect::Job(ClusterJob::Connect(client))]
+    }
+
     pub(crate) fn on_connected(
         &mut self,
         cx: &mut Context,
@@ -217,9 +224,7 @@ impl Form<Live> for Connect {
                 }
             }
         }
-        let kind = DialogKind::Connect { needs_key: needs_key(cx, &client), client };
-        cx.dialogs.push_front(Dialog::Choose { kind, selected: 0 });
-        Vec::new()
+        vec![Effect::Ask(ClusterDialog::Connect { needs_key: needs_key(cx, &client), client })]
     }
 }
 
@@ -311,24 +316,6 @@ impl Page<Live> for Connect {
         }
     }
 
-    fn on_answer(
-        &mut self,
-        _: &mut Context,
-        _: &mut Live,
-        kind: DialogKind,
-        choice: Choice,
-    ) -> Vec<Effect> {
-        let (DialogKind::Connect { client, .. }, Choice::Connect) = (kind, choice) else {
-            return Vec::new();
-        };
-        if self.naming.take().is_some() {
-            self.name = Field::default();
-        }
-        self.focus.set(Control::Client(client.clone()));
-        self.busy_with = Some(client.clone());
-        vec![Effect::Job(Job::Connect(client))]
-    }
-
     fn on_open(&mut self, cx: &mut Context, live: &mut Live) -> Vec<Effect> {
         self.is_repair = fixes::find(cx, live, FixKind::Connect).is_some();
         if self.is_repair {
@@ -337,9 +324,9 @@ impl Page<Live> for Connect {
             self.focus.set(Control::Client(client));
         }
 
-        let mut effects = vec![Effect::Job(Job::ListConnections)];
+        let mut effects = vec![Effect::Job(ClusterJob::ListConnections)];
         if cx.capabilities.edit {
-            effects.push(Effect::Job(Job::ReadFirewalls));
+            effects.push(Effect::Job(ClusterJob::ReadFirewalls));
         }
         effects
     }

@@ -20,11 +20,11 @@ use crate::{
     logic::{findings::FindingId, machine_list::Machine, steps::Request},
     ui::screen::{
         cluster::{
-            Live,
+            ClusterJob, Effect, Live,
             edits::{EditKind, NewMember, NewMemberError},
         },
         frame::{
-            Context, Destination, Effect, Exit, Form, JobError, Page, PageId, Question,
+            Context, Destination, Exit, Form, JobError, Page, PageId, Question,
             form::{controls::Controls, focus::Focus},
             sidebar,
         },
@@ -32,7 +32,6 @@ use crate::{
             field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
             theme::Theme,
         },
-        model::job::Job,
     },
 };
 
@@ -70,7 +69,7 @@ enum Work {
 }
 
 fn start(job: EditJob) -> Vec<Effect> {
-    vec![Effect::Job(Job::Edit(job))]
+    vec![Effect::Job(ClusterJob::Edit(job))]
 }
 
 impl Edit {
@@ -184,7 +183,7 @@ impl Edit {
         match proposal::propose(&self.fields, &self.found, cx, live, file) {
             Ok(Proposal::LogIn(machines)) => {
                 self.work = Work::LoggingIn;
-                return vec![Effect::Job(Job::FindMembers(machines))];
+                return vec![Effect::Job(ClusterJob::FindMembers(machines))];
             }
             Ok(Proposal::Edit { mut jobs, request, .. }) => {
                 jobs.reverse();
@@ -384,7 +383,7 @@ impl Page<Live> for Edit {
         }
         let mut effects = start(EditJob::Read);
         if matches!(self.fields.kind, EditKind::Clients(_) | EditKind::Monitoring) {
-            effects.push(Effect::Job(Job::ReadFirewalls));
+            effects.push(Effect::Job(ClusterJob::ReadFirewalls));
         }
         effects
     }

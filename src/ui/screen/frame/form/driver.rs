@@ -4,18 +4,20 @@ use tui_input::InputRequest;
 
 use super::focus::Slot;
 use crate::ui::screen::{
-    frame::{Context, Effect, Form, buttons as menu},
+    frame::{
+        Context, Effect, Form, buttons as menu,
+        page::{Effects, Folder},
+    },
     kit::{
         field::Field,
         keymap::Command,
         outline::{Control, Outline},
     },
-    model::job::Job,
 };
 
 /// A [`Form`] without its type of ID, so that `update` can drive every page alike. An index is a
 /// position in the [`Outline`].
-pub(crate) trait FormDriver<S> {
+pub(crate) trait FormDriver<S: Folder> {
     fn outline(&self, cx: &Context, state: &S) -> Outline;
 
     fn field_at<'a>(
@@ -28,12 +30,12 @@ pub(crate) trait FormDriver<S> {
     /// Stores the focus that the screen shows, so that the next message cannot move it.
     fn pin_focus(&self, cx: &Context, state: &S);
 
-    fn focus_at(&mut self, cx: &mut Context, state: &mut S, index: usize) -> Vec<Effect>;
+    fn focus_at(&mut self, cx: &mut Context, state: &mut S, index: usize) -> Effects<S>;
 
     /// Handles an arrow, Tab, Home or End.
-    fn navigate(&mut self, cx: &mut Context, state: &mut S, command: Command) -> Vec<Effect>;
+    fn navigate(&mut self, cx: &mut Context, state: &mut S, command: Command) -> Effects<S>;
 
-    fn press_enter(&mut self, cx: &mut Context, state: &mut S) -> Vec<Effect>;
+    fn press_enter(&mut self, cx: &mut Context, state: &mut S) -> Effects<S>;
 
     /// Edits the field that last had the focus, and returns the focus to it.
     fn apply_edits(
@@ -41,13 +43,13 @@ pub(crate) trait FormDriver<S> {
         cx: &mut Context,
         state: &mut S,
         edits: &[InputRequest],
-    ) -> Vec<Effect>;
+    ) -> Effects<S>;
 
     /// Chooses a value in the row of options that has the focus.
-    fn choose_option(&mut self, cx: &mut Context, state: &mut S, option: usize) -> Vec<Effect>;
+    fn choose_option(&mut self, cx: &mut Context, state: &mut S, option: usize) -> Effects<S>;
 }
 
-impl<S, F: Form<S>> FormDriver<S> for F {
+impl<S: Folder, F: Form<S>> FormDriver<S> for F {
     fn outline(&self, cx: &Context, state: &S) -> Outline {
         self.located(cx, state).outline
     }
@@ -75,7 +77,7 @@ impl<S, F: Form<S>> FormDriver<S> for F {
         pinned.field = controls.slot(field).or(pinned.field.take());
     }
 
-    fn focus_at(&mut self, cx: &mut Context, state: &mut S, index: usize) -> Vec<Effect> {
+    fn focus_at(&mut self, cx: &mut Context, state: &mut S, index: usize) -> Effects<S> {
         let controls = self.located(cx, state);
         if controls.outline.focus == Some(index) && !controls.outline.is_on_more {
             return Vec::new();
@@ -85,7 +87,7 @@ impl<S, F: Form<S>> FormDriver<S> for F {
         effects
     }
 
-    fn navigate(&mut self, cx: &mut Context, state: &mut S, command: Command) -> Vec<Effect> {
+    fn navigate(&mut self, cx: &mut Context, state: &mut S, command: Command) -> Effects<S> {
         let before = self.located(cx, state);
         let outline = &before.outline;
         if let Some(index) = outline.picked(command) {
@@ -109,7 +111,7 @@ impl<S, F: Form<S>> FormDriver<S> for F {
             (Some(Control::Field { .. }), Command::Next) => {
                 let field = outline.focus.and_then(|index| self.field_at(cx, state, index));
                 if let Some(prefix) = field.and_then(Field::take_path_to_complete) {
-                    return vec![Effect::Job(Job::CompletePath { prefix })];
+                    return vec![Effect::CompletePath { prefix }];
                 }
             }
             (Some(_), Command::Left | Command::Previous) if outline.is_on_more => {
@@ -133,7 +135,7 @@ impl<S, F: Form<S>> FormDriver<S> for F {
         effects
     }
 
-    fn press_enter(&mut self, cx: &mut Context, state: &mut S) -> Vec<Effect> {
+    fn press_enter(&mut self, cx: &mut Context, state: &mut S) -> Effects<S> {
         let controls = self.located(cx, state);
         let outline = &controls.outline;
         let Some(id) = controls.id(outline.focus) else {
@@ -148,7 +150,8 @@ impl<S, F: Form<S>> FormDriver<S> for F {
                 }
                 let page = cx.page;
                 let Some(mut effects) = accept(self, cx, state, &id) else { return Vec::new() };
-                if cx.page == page && cx.dialogs.is_empty() && self.focused(cx, state) == Some(id) {
+                let has_moved_on = cx.page != page || effects.iter().any(Effect::opens_dialog);
+                if !has_moved_on && self.focused(cx, state) == Some(id) {
                     effects.extend(advance(self, cx, state));
                 }
                 effects
@@ -164,7 +167,7 @@ impl<S, F: Form<S>> FormDriver<S> for F {
         cx: &mut Context,
         state: &mut S,
         edits: &[InputRequest],
-    ) -> Vec<Effect> {
+    ) -> Effects<S> {
         let controls = self.located(cx, state);
         let Some(index) = controls.outline.field else { return Vec::new() };
         let Some(id) = controls.id(Some(index)) else { return Vec::new() };
@@ -184,7 +187,7 @@ impl<S, F: Form<S>> FormDriver<S> for F {
         effects
     }
 
-    fn choose_option(&mut self, cx: &mut Context, state: &mut S, option: usize) -> Vec<Effect> {
+    fn choose_option(&mut self, cx: &mut Context, state: &mut S, option: usize) -> Effects<S> {
         let controls = self.located(cx, state);
         match (controls.outline.focused(), controls.id(controls.outline.focus)) {
             (Some(Control::Options { current, .. }), Some(id)) if *current != option => {
@@ -195,31 +198,31 @@ impl<S, F: Form<S>> FormDriver<S> for F {
     }
 }
 
-fn move_to<S, F: Form<S>>(
+fn move_to<S: Folder, F: Form<S>>(
     form: &mut F,
     cx: &mut Context,
     state: &mut S,
     slot: Option<Slot<F::Id>>,
-) -> Vec<Effect> {
+) -> Effects<S> {
     let Some(slot) = slot else { return Vec::new() };
     form.focus().set_slot(slot.clone());
     slot.id().map_or_else(Vec::new, |id| form.on_select(cx, state, id))
 }
 
 /// Commits the field that has the focus, if one has. An error does not hold the user there.
-fn leave_field<S, F: Form<S>>(form: &mut F, cx: &mut Context, state: &mut S) -> Vec<Effect> {
+fn leave_field<S: Folder, F: Form<S>>(form: &mut F, cx: &mut Context, state: &mut S) -> Effects<S> {
     let is_in_field = form.outline(cx, state).focused().is_some_and(Control::is_field);
     let id = form.focused(cx, state).filter(|_| is_in_field);
     id.and_then(|id| accept(form, cx, state, &id)).unwrap_or_default()
 }
 
 /// Commits a field. Returns `None` if the page refuses its text.
-fn accept<S, F: Form<S>>(
+fn accept<S: Folder, F: Form<S>>(
     form: &mut F,
     cx: &mut Context,
     state: &mut S,
     id: &F::Id,
-) -> Option<Vec<Effect>> {
+) -> Option<Effects<S>> {
     let result = form.commit(cx, state, id);
     if let Some(field) = form.field(cx, state, id) {
         field.finish(result.as_ref().err().cloned());
@@ -228,7 +231,7 @@ fn accept<S, F: Form<S>>(
 }
 
 /// Moves to the next row of the form. After the last one, submits the form.
-fn advance<S, F: Form<S>>(form: &mut F, cx: &mut Context, state: &mut S) -> Vec<Effect> {
+fn advance<S: Folder, F: Form<S>>(form: &mut F, cx: &mut Context, state: &mut S) -> Effects<S> {
     let controls = form.located(cx, state);
     let next = controls.outline.focus.and_then(|index| controls.outline.next_row(index));
     match next.and_then(|index| controls.outline.controls.get(index)) {
@@ -240,7 +243,7 @@ fn advance<S, F: Form<S>>(form: &mut F, cx: &mut Context, state: &mut S) -> Vec<
 }
 
 /// Presses the first button, unless a field still has an error. That field then gets the focus.
-fn submit<S, F: Form<S>>(form: &mut F, cx: &mut Context, state: &mut S) -> Vec<Effect> {
+fn submit<S: Folder, F: Form<S>>(form: &mut F, cx: &mut Context, state: &mut S) -> Effects<S> {
     let controls = form.located(cx, state);
     let mut effects = Vec::new();
     for (index, control) in controls.outline.controls.iter().enumerate() {

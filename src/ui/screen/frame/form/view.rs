@@ -8,7 +8,7 @@ use ratatui::{
 
 use super::controls::Controls;
 use crate::ui::screen::{
-    frame::{Context, Form, mouse::Target},
+    frame::{Context, Form, mouse::Target, page::Folder},
     kit::{
         field::{Field, view as field},
         outline::Control,
@@ -30,7 +30,7 @@ pub(crate) struct FormView<'a, Id> {
 }
 
 impl<'a, Id: Clone + PartialEq> FormView<'a, Id> {
-    pub(crate) fn new<S>(
+    pub(crate) fn new<S: Folder>(
         form: &impl Form<S, Id = Id>,
         cx: &'a Context,
         state: &S,

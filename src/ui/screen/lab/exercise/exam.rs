@@ -7,9 +7,8 @@ use super::{Attempt, ExerciseJob, Phase, end_with, record, record_mistake};
 use crate::{
     logic::{record::exercise::ExerciseAction, training::exercise::Progress},
     ui::screen::{
-        frame::{Context, Effect, JobError},
-        lab::LabState,
-        model::job::Job,
+        frame::{Context, JobError},
+        lab::{Effect, LabJob, LabState},
     },
 };
 
@@ -76,7 +75,7 @@ pub fn has_met(lab: &LabState, index: usize) -> Option<bool> {
 fn start_job(lab: &mut LabState, phase: Phase, job: fn(Attempt) -> ExerciseJob) -> Vec<Effect> {
     let Some(attempt) = &mut lab.exercise else { return Vec::new() };
     attempt.phase = phase;
-    vec![Effect::Job(Job::Exercise(job(attempt.clone())))]
+    vec![Effect::Job(LabJob::Exercise(job(attempt.clone())))]
 }
 
 pub(crate) fn hand_in(lab: &mut LabState) -> Vec<Effect> {

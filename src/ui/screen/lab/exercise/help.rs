@@ -7,8 +7,8 @@ use crate::{
     event::Hint,
     logic::record::exercise::ExerciseAction,
     ui::screen::{
-        frame::{Context, Effect},
-        lab::{LabState, repair_shell},
+        frame::Context,
+        lab::{Effect, LabState, repair_shell},
         run::{polls, widgets::lesson},
     },
 };

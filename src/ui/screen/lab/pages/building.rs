@@ -10,14 +10,14 @@ use crate::{
     cluster::quorum,
     ui::screen::{
         frame::{
-            Context, Effect, Exit, Form, JobError, Page, StepStatus,
+            Context, Exit, Form, JobError, Page, StepStatus,
             form::{controls::Controls, focus::Focus},
             sidebar,
         },
         kit::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
-        lab::LabState,
+        lab::{Effect, LabState},
     },
 };
 
@@ -102,7 +102,7 @@ impl Form<LabState> for Building {
 
     fn controls(&self, _: &Context, _: &LabState) -> Controls<Exit> {
         match self.ended {
-            Some(Ok(())) => Controls::new().button(Exit::MenuChoice, "Continue"),
+            Some(Ok(())) => Controls::new().button(Exit::Done, "Continue"),
             Some(Err(_)) => Controls::new().back(),
             None => Controls::new(),
         }

@@ -43,8 +43,8 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{
-            Context, Destination, Dialog, Effect, Exit, HandOver, Page, PageId, StepStatus,
-            breadcrumbs, form::focus::Focus,
+            Context, Destination, Exit, HandOver, Page, PageId, StepStatus, breadcrumbs,
+            dialog::shared::SharedDialog, form::focus::Focus,
         },
         kit::{
             key_hint::KeyHint,
@@ -55,7 +55,7 @@ use crate::{
             theme::Theme,
         },
         lab::{
-            LabState,
+            Effect, LabState,
             exercise::help as exercise_help,
             repair_shell::{self, RepairShell},
         },
@@ -470,8 +470,7 @@ impl ByHand {
         if is_idle {
             return vec![Effect::Send(RunCommand::Stop { at_once: false })];
         }
-        cx.dialogs.push_front(Dialog::stop());
-        Vec::new()
+        vec![Effect::AskShared(SharedDialog::Stop)]
     }
 
     /// Closes the page. After a setup by hand, only quorate's own check is left.
@@ -698,8 +697,7 @@ impl Page<LabState> for ByHand {
             Command::Retry => return vec![Effect::Send(RunCommand::Recheck { delayed: false })],
             Command::Undo => {
                 if let Some(step) = self.step_to_undo(cx) {
-                    let undo = Dialog::undo(cx.node, step);
-                    cx.dialogs.push_front(undo);
+                    return vec![Effect::AskShared(SharedDialog::Undo { node: cx.node, step })];
                 }
             }
             Command::Quit | Command::Interrupt => return self.quit(cx),

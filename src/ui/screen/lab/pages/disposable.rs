@@ -3,21 +3,17 @@
 
 use ratatui::buffer::Buffer;
 
-use crate::{
-    app::confirmation::Confirmation,
-    ui::screen::{
-        frame::{
-            Context, Dialog, DialogKind, Effect, Exit, Form, Page, StepStatus,
-            dialog::choice::Choice,
-            form::{controls::Controls, focus::Focus},
-            sidebar,
-        },
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter,
-            text, theme::Theme,
-        },
-        lab::LabState,
+use crate::ui::screen::{
+    frame::{
+        Context, Exit, Form, Page, StepStatus,
+        form::{controls::Controls, focus::Focus},
+        sidebar,
     },
+    kit::{
+        key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter,
+        text, theme::Theme,
+    },
+    lab::{Effect, LabDialog, LabState},
 };
 
 #[derive(Debug, Default)]
@@ -33,11 +29,8 @@ impl Form<LabState> for Disposable {
     }
 
     fn activate(&mut self, cx: &mut Context, _: &mut LabState, (): &()) -> Vec<Effect> {
-        if let Some(spec) = &cx.inputs.spec {
-            let name = spec.cluster.name.to_string();
-            cx.dialogs.push_front(Dialog::confirm(Confirmation::Disposable, name));
-        }
-        Vec::new()
+        let name = cx.inputs.spec.as_ref().map(|spec| spec.cluster.name.to_string());
+        Vec::from_iter(name.map(|name| Effect::Ask(LabDialog::Disposable(name))))
     }
 
     fn focus(&self) -> &Focus<Self::Id> {
@@ -56,18 +49,6 @@ impl Page<LabState> for Disposable {
 
     fn handle_command(&mut self, _: &mut Context, _: &mut LabState, _: Command) -> Vec<Effect> {
         vec![Effect::Exit(Exit::Quit)]
-    }
-
-    fn on_answer(
-        &mut self,
-        _: &mut Context,
-        _: &mut LabState,
-        kind: DialogKind,
-        choice: Choice,
-    ) -> Vec<Effect> {
-        let is_confirmed =
-            kind == DialogKind::Confirm(Confirmation::Disposable) && choice == Choice::Submit;
-        if is_confirmed { vec![Effect::Exit(Exit::Rerun)] } else { Vec::new() }
     }
 
     fn draw(&self, cx: &Context, _: &LabState, theme: &Theme, parts: &Parts, buf: &mut Buffer) {

@@ -19,14 +19,14 @@ use crate::{
     runtime::engine::{DrillStep, RunCommand},
     ui::screen::{
         frame::{
-            Context, Destination, Dialog, Effect, Exit, Form, Page, PageId, StepStatus,
+            Context, Destination, Exit, Form, Page, PageId, StepStatus,
             form::{controls::Controls, focus::Focus},
             prose,
         },
         kit::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
-        lab::LabState,
+        lab::{Effect, LabDialog, LabState},
         run::polls,
     },
 };
@@ -154,10 +154,7 @@ impl Drill {
     fn run_action(&mut self, cx: &mut Context, action: DrillAction) -> Vec<Effect> {
         match action {
             DrillAction::Stop(node) | DrillAction::StopAnother(node, _) => stop(node, None),
-            DrillAction::LoseQuorum(node, _) => {
-                cx.dialogs.push_back(Dialog::lose_quorum(node));
-                Vec::new()
-            }
+            DrillAction::LoseQuorum(node, _) => vec![Effect::Ask(LabDialog::LoseQuorum(node))],
             DrillAction::Restart(_) => vec![Effect::Send(RunCommand::Drill(DrillStep::RestartAll))],
             DrillAction::End => vec![Effect::Send(RunCommand::Drill(DrillStep::End))],
             DrillAction::Leave => self.end(cx),

@@ -11,8 +11,7 @@ use crate::{
     logic::{record::prediction::AskedQuestion, training::exercise::Exercise},
     ui::screen::{
         frame::{
-            Context, Destination, Dialog, DialogKind, Effect, Exit, Form, Page, PageId,
-            dialog::choice::Choice,
+            Context, Destination, Exit, Form, Page, PageId,
             form::{controls::Controls, focus::Focus},
             sidebar,
         },
@@ -20,14 +19,13 @@ use crate::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
         lab::{
-            LabState,
+            Effect, LabDialog, LabJob, LabState,
             exercise::{
                 self,
                 exam::{self, ExamChoice},
             },
             predictions,
         },
-        model::job::Job,
     },
 };
 
@@ -70,7 +68,7 @@ impl Exercises {
             if entry.attempt(lab).is_none() { exercise::obstacle(cx, lab) } else { None };
         match (entry, obstacle) {
             (Entry::Setup(_) | Entry::Predictions, _) => Vec::new(),
-            (Entry::Report, _) => vec![Effect::Job(Job::Report)],
+            (Entry::Report, _) => vec![Effect::Job(LabJob::Report)],
             (_, Some(obstacle)) => {
                 cx.notice = Some(obstacle.to_owned());
                 Vec::new()
@@ -91,6 +89,26 @@ impl Exercises {
                 effects.extend(exercise::resume(cx, lab));
                 effects
             }
+        }
+    }
+
+    pub(crate) fn on_exam_choice(
+        &mut self,
+        cx: &mut Context,
+        lab: &mut LabState,
+        choice: ExamChoice,
+    ) -> Vec<Effect> {
+        let Some(exercise) = self.selected(cx, lab).exercise() else { return Vec::new() };
+        // The pointer stays on the exam, whose result is shown there.
+        self.focus.set(self.selected(cx, lab));
+        match choice {
+            ExamChoice::Start => exercise::begin(cx, lab, Some(exercise)),
+            ExamChoice::Shell(index) => {
+                cx.node = index;
+                vec![Effect::Open(Destination::Shell)]
+            }
+            ExamChoice::HandIn => exam::hand_in(lab),
+            ExamChoice::GiveUp => exam::bring_lab_back(lab),
         }
     }
 }
@@ -129,20 +147,16 @@ fn ask_about_exam(cx: &mut Context, lab: &mut LabState, exercise: &Exercise) -> 
     let nodes: Vec<_> = nodes.map(|node| node.plan.name.clone()).collect();
 
     let choices = match lab.exam() {
-        None => vec![Choice::Cancel, Choice::Exam(ExamChoice::Start)],
+        None => vec![ExamChoice::Start],
         Some(_) if exam::activity(lab).is_some() => return Vec::new(),
         Some(attempt) if attempt.has_passed() => return exam::bring_lab_back(lab),
         Some(_) => {
             let shells = (0..nodes.len()).map(ExamChoice::Shell);
-            let choices =
-                [ExamChoice::HandIn].into_iter().chain(shells).chain([ExamChoice::GiveUp]);
-            choices.map(Choice::Exam).collect()
+            [ExamChoice::HandIn].into_iter().chain(shells).chain([ExamChoice::GiveUp]).collect()
         }
     };
 
-    cx.dialogs
-        .push_front(Dialog::Choose { kind: DialogKind::Exam { nodes, choices }, selected: 0 });
-    Vec::new()
+    vec![Effect::Ask(LabDialog::Exam { nodes, choices })]
 }
 
 impl Form<LabState> for Exercises {
@@ -224,30 +238,6 @@ impl Page<LabState> for Exercises {
             _ => {}
         }
         Vec::new()
-    }
-
-    fn on_answer(
-        &mut self,
-        cx: &mut Context,
-        lab: &mut LabState,
-        _: DialogKind,
-        choice: Choice,
-    ) -> Vec<Effect> {
-        let (Choice::Exam(choice), Some(exercise)) = (choice, self.selected(cx, lab).exercise())
-        else {
-            return Vec::new();
-        };
-        // The pointer stays on the exam, whose result is shown there.
-        self.focus.set(self.selected(cx, lab));
-        match choice {
-            ExamChoice::Start => exercise::begin(cx, lab, Some(exercise)),
-            ExamChoice::Shell(index) => {
-                cx.node = index;
-                vec![Effect::Open(Destination::Shell)]
-            }
-            ExamChoice::HandIn => exam::hand_in(lab),
-            ExamChoice::GiveUp => exam::bring_lab_back(lab),
-        }
     }
 
     fn draw(&self, cx: &Context, lab: &LabState, theme: &Theme, parts: &Parts, buf: &mut Buffer) {

@@ -9,9 +9,8 @@ use crate::{
         training::predictions::{Source, Watch, script},
     },
     ui::screen::{
-        frame::{Context, Effect, JobError},
-        lab::LabState,
-        model::job::Job,
+        frame::{Context, JobError},
+        lab::{Effect, LabJob, LabState},
         run::widgets::step_panels::manual_watch,
     },
 };
@@ -35,7 +34,7 @@ pub(super) fn advance(cx: &mut Context, lab: &mut LabState) -> Option<Effect> {
                 let node = node.plan.name.clone();
                 let script = script(text, cx.run.nodes.len());
                 lab.predicting = State::Observing;
-                return Some(Effect::Job(Job::Observe { node, script }));
+                return Some(Effect::Job(LabJob::Observe { node, script }));
             }
             None if has_later_step_begun(cx, asked.step) => unobserved(OVERTAKEN),
             None if cx.running() => return None,

@@ -18,15 +18,15 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{
-            Context, Destination, Dialog, Effect, Form, HandOver, Overlay, Page, PageId,
-            StepStatus, breadcrumbs,
+            Context, Destination, Form, HandOver, Overlay, Page, PageId, StepStatus, breadcrumbs,
+            dialog::shared::SharedDialog,
             form::{controls::Controls, focus::Focus},
         },
         kit::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
         run::{
-            Pacing, hand_over,
+            Effect, Pacing, hand_over,
             widgets::{
                 lesson, quorum,
                 step_panels::{manual_watch, start_waits},
@@ -346,15 +346,19 @@ impl Page<Pacing> for Guided {
             Command::Undo => {
                 if let Some(node) = self.undo_node(cx) {
                     cx.node = node;
-                    let undo = Dialog::undo(node, self.step(cx));
-                    cx.dialogs.push_front(undo);
+                    return vec![Effect::AskShared(SharedDialog::Undo {
+                        node,
+                        step: self.step(cx),
+                    })];
                 }
             }
             Command::Quit | Command::Interrupt if hand_over::is_idle(cx) => {
                 self.is_quitting = true;
                 return vec![Effect::Send(RunCommand::Stop { at_once: false })];
             }
-            Command::Quit | Command::Interrupt => cx.dialogs.push_front(Dialog::stop()),
+            Command::Quit | Command::Interrupt => {
+                return vec![Effect::AskShared(SharedDialog::Stop)];
+            }
             _ => {}
         }
         Vec::new()

@@ -6,7 +6,7 @@ use crate::{
     app::keys::WARNING,
     ui::screen::{
         frame::{
-            Context, Effect, Exit, Form, Page, StepStatus,
+            Context, Exit, Form, Page, StepStatus,
             form::{controls::Controls, focus::Focus},
             sidebar,
         },
@@ -14,7 +14,7 @@ use crate::{
             key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter,
             theme::Theme,
         },
-        run::Pacing,
+        run::{Effect, Pacing},
     },
 };
 

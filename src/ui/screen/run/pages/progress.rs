@@ -12,7 +12,8 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{
-            Context, Destination, Dialog, Effect, Exit, Form, Page, PageId,
+            Context, Destination, Exit, Form, Page, PageId,
+            dialog::shared::SharedDialog,
             form::{controls::Controls, focus::Focus},
         },
         kit::{
@@ -20,7 +21,7 @@ use crate::{
             theme::Theme,
         },
         run::{
-            Pacing,
+            Effect, Pacing,
             widgets::{lesson, progress, step_words},
         },
     },
@@ -140,7 +141,9 @@ impl Page<Pacing> for Run {
             Command::Pause => return toggle_pause(cx, pacing),
             Command::Shell => return vec![Effect::Open(Destination::Shell)],
             Command::Guided => return vec![Effect::Open(Destination::Page(PageId::Guided))],
-            Command::Quit | Command::Interrupt => cx.dialogs.push_front(Dialog::stop()),
+            Command::Quit | Command::Interrupt => {
+                return vec![Effect::AskShared(SharedDialog::Stop)];
+            }
             _ => {}
         }
         Vec::new()

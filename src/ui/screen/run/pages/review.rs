@@ -18,17 +18,15 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{
-            BottomPane, Context, Destination, Dialog, DialogKind, Effect, Exit, Form, HandOver,
-            JobError, Overlay, Page, PageId, Question, RunMode,
-            dialog::choice::Choice,
+            BottomPane, Context, Destination, Exit, Form, HandOver, JobError, Overlay, Page,
+            PageId, Question, RunMode,
             form::{controls::Controls, focus::Focus},
             sidebar,
         },
         kit::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
-        model::job::{Artifact, Job},
-        run::{Pacing, problems::replaceable_node, widgets::diffs},
+        run::{Effect, Pacing, RunDialog, RunJob, problems::replaceable_node, widgets::diffs},
     },
 };
 
@@ -170,6 +168,18 @@ impl Review {
             }
         }
     }
+
+    pub(crate) fn on_confirmed(&self, cx: &Context, pacing: &Pacing) -> Vec<Effect> {
+        if self.selected(cx, pacing) == ReviewAction::Guided {
+            start_guided(cx)
+        } else {
+            start_run()
+        }
+    }
+
+    pub(crate) fn on_declined(&self) {
+        self.focus.reset();
+    }
 }
 
 impl Form<Pacing> for Review {
@@ -294,23 +304,6 @@ impl Page<Pacing> for Review {
         sidebar::paragraphs(writer, &why::paragraphs(self, cx, pacing));
     }
 
-    fn on_answer(
-        &mut self,
-        cx: &mut Context,
-        pacing: &mut Pacing,
-        _: DialogKind,
-        choice: Choice,
-    ) -> Vec<Effect> {
-        if choice == Choice::StartRun && self.selected(cx, pacing) == ReviewAction::Guided {
-            return start_guided(cx);
-        }
-        if choice == Choice::StartRun {
-            return start_run();
-        }
-        self.focus.reset();
-        Vec::new()
-    }
-
     fn on_open(&mut self, _: &mut Context, _: &mut Pacing) -> Vec<Effect> {
         self.expanded = false;
         self.focus.reset();
@@ -339,8 +332,7 @@ fn run_action(action: ReviewAction, cx: &mut Context) -> Vec<Effect> {
             None => Vec::new(),
         },
         ReviewAction::RunAll | ReviewAction::Guided if name_confirmation(cx).is_some() => {
-            cx.dialogs.extend(name_confirmation(cx));
-            Vec::new()
+            Vec::from_iter(name_confirmation(cx).map(Effect::Ask))
         }
         ReviewAction::RunAll | ReviewAction::Verify if cx.additions.confirms_run => {
             vec![Effect::HandOver(HandOver::Rest)]
@@ -349,12 +341,10 @@ fn run_action(action: ReviewAction, cx: &mut Context) -> Vec<Effect> {
         ReviewAction::RunAll | ReviewAction::Guided
             if cx.mode == RunMode::Live && !cx.run.has_nothing_to_do() =>
         {
-            cx.dialogs.push_front(Dialog::start_run());
-            Vec::new()
+            vec![Effect::Ask(RunDialog::Start)]
         }
         ReviewAction::Guided if cx.run.starts_over() => {
-            cx.dialogs.push_front(Dialog::start_run());
-            Vec::new()
+            vec![Effect::Ask(RunDialog::Start)]
         }
         ReviewAction::RunAll | ReviewAction::Verify => start_run(),
         ReviewAction::Guided => vec![Effect::Open(Destination::Page(PageId::Guided))],
@@ -362,10 +352,10 @@ fn run_action(action: ReviewAction, cx: &mut Context) -> Vec<Effect> {
 }
 
 /// The dialog that asks for the cluster's name, if the plan discards data or locks clients out.
-fn name_confirmation(cx: &Context) -> Option<Dialog> {
-    let name = cx.run.started.as_ref()?.cluster.to_string();
+fn name_confirmation(cx: &Context) -> Option<RunDialog> {
+    let cluster = cx.run.started.as_ref()?.cluster.to_string();
     let asked = Confirmation::for_plan(&cx.run)?;
-    asked.is_dangerous().then(|| Dialog::confirm(asked, name))
+    asked.is_dangerous().then_some(RunDialog::Dangerous { asked, cluster })
 }
 
 /// Returns to the wizard with its answers intact, or quits if there is no wizard.
@@ -376,10 +366,9 @@ fn cancel(cx: &Context) -> Vec<Effect> {
     vec![Effect::Send(RunCommand::Stop { at_once: false }), Effect::Exit(Exit::Back)]
 }
 
-/// Saves the plan to a file. The result arrives as [`crate::ui::screen::JobResult::ArtifactSaved`].
 fn save(cx: &Context) -> Vec<Effect> {
     let number = cx.run.plan.clone().unwrap_or_default();
-    vec![Effect::Job(Job::SaveArtifact(Artifact::Plan { number, text: cx.run.plan_text.clone() }))]
+    vec![Effect::Job(RunJob::SavePlan { number, text: cx.run.plan_text.clone() })]
 }
 
 fn leave() -> Vec<Effect> {

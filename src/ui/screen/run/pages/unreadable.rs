@@ -4,7 +4,7 @@ use ratatui::buffer::Buffer;
 
 use crate::ui::screen::{
     frame::{
-        Context, Effect, Exit, Form, Page, StepStatus, cluster_file,
+        Context, Exit, Form, Page, StepStatus, cluster_file,
         form::{controls::Controls, focus::Focus},
         sidebar,
     },
@@ -16,7 +16,7 @@ use crate::ui::screen::{
         row_writer::RowWriter,
         theme::Theme,
     },
-    run::Pacing,
+    run::{Effect, Pacing},
 };
 
 #[derive(Debug, Default)]

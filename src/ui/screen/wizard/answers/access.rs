@@ -18,8 +18,8 @@ use super::nodes;
 use crate::{
     cluster::Address,
     ui::screen::{
-        frame::{Context, Destination, Effect, PageId, RunMode},
-        wizard::Answers,
+        frame::{Context, Destination, PageId, RunMode},
+        wizard::{Answers, Effect},
     },
 };
 

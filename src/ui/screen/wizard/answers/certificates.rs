@@ -16,10 +16,9 @@ use crate::{
     cluster::TlsPaths,
     pki::{Check, Need, Verdict, sort::Column},
     ui::screen::{
-        frame::{Context, Effect, JobError},
+        frame::{Context, JobError},
         kit::field::Field,
-        model::job::Job,
-        wizard::Answers,
+        wizard::{Answers, Effect, WizardJob},
     },
 };
 
@@ -223,7 +222,7 @@ pub(crate) fn read(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
 
     match NamedFolder::parse(answers, &request.folder) {
         Some(named) => on_nodes::start(cx, answers, Some(named)),
-        None => vec![Effect::Job(Job::ReadFolder(Box::new(request)))],
+        None => vec![Effect::Job(WizardJob::ReadFolder(Box::new(request)))],
     }
 }
 

@@ -13,9 +13,9 @@ use crate::{
     cluster::MemberName,
     logic::machine_list::{Entry, SshTarget},
     ui::screen::{
-        frame::{Context, Effect, PageId},
+        frame::{Context, PageId},
         wizard::{
-            Answers,
+            Answers, Effect,
             order::{self as wizard, PAGES, go_to},
         },
     },
@@ -159,7 +159,10 @@ impl Draft {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ui::screen::{Job, Model, wizard::answers::certificates::source};
+    use crate::ui::screen::{
+        Model,
+        wizard::{WizardJob, answers::certificates::source},
+    };
 
     #[test]
     fn an_older_draft_keeps_its_version_and_compaction() {
@@ -189,7 +192,8 @@ mod tests {
         let effects = draft.restore(&mut restored.cx, &mut restored.answers);
         assert_eq!(restored.page, PageId::Etcd);
         let folder = "~/of-our-ca";
-        let read = |e: &Effect| matches!(e, Effect::Job(Job::ReadFolder(w)) if w.folder == folder);
+        let read =
+            |e: &Effect| matches!(e, Effect::Job(WizardJob::ReadFolder(w)) if w.folder == folder);
         assert!(effects.iter().any(read));
         assert!(source(&restored.answers).is_err(), "nothing is made while it is being read");
     }

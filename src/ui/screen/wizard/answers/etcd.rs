@@ -1,7 +1,7 @@
 //! State of the wizard's etcd page: the cluster settings, the machines' surveys, and the predicted
 //! IDs.
 
-mod machines;
+pub(crate) mod machines;
 pub mod purpose;
 mod setting;
 mod stored;
@@ -25,10 +25,9 @@ use crate::{
     },
     logic::{side_ports, spec::Application, steps::verify::history::AUTO_COMPACTION},
     ui::screen::{
-        frame::{Context, Destination, Dialog, Effect, Exit, PageId, dialog::choice::Choice},
+        frame::{Context, Destination, PageId},
         kit::field::Field,
-        model::job::Job,
-        wizard::{Answers, menu_item::MenuItem},
+        wizard::{Answers, Effect, Outcome, WizardDialog, WizardJob},
     },
 };
 
@@ -238,7 +237,7 @@ pub(crate) fn save(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
         Ok(cluster) => {
             answers.certificates.on_nodes.is_fetching =
                 matches!(cluster.source, Source::OnNodes(_));
-            vec![Effect::Job(Job::Save { answers: Box::new(cluster), move_aside: false })]
+            vec![Effect::Job(WizardJob::Save { answers: Box::new(cluster), move_aside: false })]
         }
         Err(message) => {
             cx.notice = Some(message);
@@ -279,9 +278,9 @@ pub(crate) fn describe_saving(answers: &Answers) -> String {
 pub(crate) fn on_file_exists(
     cx: &mut Context,
     answers: &mut Answers,
-    choice: Choice,
+    moves_aside: bool,
 ) -> Vec<Effect> {
-    if choice != Choice::MoveAside {
+    if !moves_aside {
         return reject(
             answers,
             Setting::Folder,
@@ -291,7 +290,7 @@ pub(crate) fn on_file_exists(
 
     let mut effects = save(cx, answers);
     for effect in &mut effects {
-        if let Effect::Job(Job::Save { move_aside, .. }) = effect {
+        if let Effect::Job(WizardJob::Save { move_aside, .. }) = effect {
             *move_aside = true;
         }
     }
@@ -305,11 +304,10 @@ pub(crate) fn on_saved(
 ) -> Vec<Effect> {
     answers.certificates.on_nodes.is_fetching = false;
     match result {
-        Ok(file) => {
-            answers.menu_choice = Some(MenuItem::NewCluster(file));
-            return vec![Effect::Exit(Exit::MenuChoice)];
+        Ok(file) => return answers.finish(Outcome::NewCluster(file)),
+        Err(SaveError::Exists { file }) => {
+            return vec![Effect::AskLater(WizardDialog::MoveAside { file })];
         }
-        Err(SaveError::Exists { file }) => cx.dialogs.push_back(Dialog::move_aside(file)),
         Err(SaveError::Release(message)) if matches!(cx.page, PageId::Etcd | PageId::Clients) => {
             return reject(answers, Setting::Source, message);
         }

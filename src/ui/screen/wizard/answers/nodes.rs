@@ -2,7 +2,7 @@
 //! as its line is entered.
 
 mod edit;
-mod login;
+pub(crate) mod login;
 mod names;
 mod row;
 
@@ -28,8 +28,8 @@ use crate::{
     },
     logic::machine_list::{EntryError, Machine, Part, SshTarget, is_neutral_name},
     ui::screen::{
-        frame::{Destination, Effect},
-        wizard::Answers,
+        frame::Destination,
+        wizard::{Answers, Effect},
     },
 };
 

@@ -7,7 +7,7 @@ use ratatui::buffer::Buffer;
 
 use crate::ui::screen::{
     frame::{
-        Context, Destination, Effect, Exit, Form, Page, PageId, Question,
+        Context, Destination, Exit, Form, Page, PageId, Question,
         form::{controls::Controls, focus::Focus},
         sidebar,
     },
@@ -16,7 +16,7 @@ use crate::ui::screen::{
         theme::Theme,
     },
     wizard::{
-        Answers,
+        Answers, Effect,
         answers::access::{self, Phase, keys, login, rows, secrets},
     },
 };

@@ -12,7 +12,7 @@ use crate::{
     runtime::fetch::search::{SearchRequest, SearchResult},
     ui::screen::{
         frame::{
-            Context, Effect, Exit, Form, Overlay, Page, Question,
+            Context, Exit, Form, Overlay, Page, Question,
             form::{controls::Controls, focus::Focus, view::FormView},
             sidebar,
         },
@@ -21,7 +21,7 @@ use crate::{
             theme::Theme,
         },
         wizard::{
-            Answers,
+            Answers, Effect,
             answers::certificates::{self, Folder, Origin, View, on_nodes},
         },
     },

@@ -9,8 +9,7 @@ use crate::{
     cluster::{CLIENT_PORT, file::edit::list_items},
     ui::screen::{
         frame::{
-            Context, Destination, DialogKind, Effect, Exit, Form, Page, Question,
-            dialog::choice::Choice,
+            Context, Destination, Exit, Form, Page, Question,
             form::{controls::Controls, focus::Focus},
             sidebar,
         },
@@ -19,7 +18,7 @@ use crate::{
             theme::Theme,
         },
         wizard::{
-            Answers,
+            Answers, Effect,
             answers::{clients, etcd},
         },
     },
@@ -182,15 +181,5 @@ impl Page<Answers> for Clients {
             self.focus.set(Item::Addresses);
         }
         Some(Vec::new())
-    }
-
-    fn on_answer(
-        &mut self,
-        cx: &mut Context,
-        answers: &mut Answers,
-        _: DialogKind,
-        choice: Choice,
-    ) -> Vec<Effect> {
-        etcd::on_file_exists(cx, answers, choice)
     }
 }

@@ -9,8 +9,7 @@ use crate::{
     logic::connect::profile::Profile,
     ui::screen::{
         frame::{
-            Context, Destination, DialogKind, Effect, Exit, Form, Page, PageId, Question,
-            dialog::choice::Choice,
+            Context, Destination, Exit, Form, Page, PageId, Question,
             form::{controls::Controls, focus::Focus, view::FormView},
         },
         kit::{
@@ -21,7 +20,7 @@ use crate::{
             theme::Theme,
         },
         wizard::{
-            Answers,
+            Answers, Effect,
             answers::{
                 clients,
                 etcd::{self, Purpose, Setting},
@@ -164,15 +163,5 @@ impl Page<Answers> for Etcd {
         writer: &mut RowWriter<'_>,
     ) {
         view::draw_why(cx, answers, theme, writer);
-    }
-
-    fn on_answer(
-        &mut self,
-        cx: &mut Context,
-        answers: &mut Answers,
-        _: DialogKind,
-        choice: Choice,
-    ) -> Vec<Effect> {
-        etcd::on_file_exists(cx, answers, choice)
     }
 }

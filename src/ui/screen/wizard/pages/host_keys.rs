@@ -9,8 +9,7 @@ use crate::{
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey},
     ui::screen::{
         frame::{
-            Context, Destination, Dialog, DialogKind, Effect, Exit, Form, Page, Question,
-            dialog::choice::Choice,
+            Context, Destination, Exit, Form, Page, Question,
             form::{controls::Controls, focus::Focus},
             sidebar,
         },
@@ -18,7 +17,7 @@ use crate::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
         wizard::{
-            Answers,
+            Answers, Effect, WizardDialog,
             answers::access::{self, keys, pasted_keys, rows},
         },
     },
@@ -175,31 +174,6 @@ impl Page<Answers> for HostKeys {
         }
         Some(effects)
     }
-
-    fn on_answer(
-        &mut self,
-        cx: &mut Context,
-        answers: &mut Answers,
-        kind: DialogKind,
-        choice: Choice,
-    ) -> Vec<Effect> {
-        let DialogKind::HostKey(shown) = kind else { return Vec::new() };
-        if choice == Choice::Accept {
-            let mut effects = keys::accept(cx, answers, &shown);
-            effects.extend(compare_next(cx, answers));
-            return effects;
-        }
-
-        if shown.status == HostKeyStatus::New {
-            let message = "Not accepted. If that is the wrong machine, go back and correct it.";
-            cx.notice = Some(message.to_owned());
-        } else {
-            let untrusted = keys::untrusted(answers).into_iter().map(|key| &key.presented);
-            let next = untrusted.skip_while(|key| key.host != shown.host).nth(1).cloned();
-            cx.dialogs.extend(next.map(Dialog::host_key));
-        }
-        Vec::new()
-    }
 }
 
 /// The new keys, except those that differ from a pasted one.
@@ -212,9 +186,10 @@ fn acceptable_keys(answers: &Answers) -> Vec<PresentedHostKey> {
 /// Changed and revoked keys come first, because the headline is about them.
 fn compare_next(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
     let next = keys::untrusted(answers).into_iter().min_by_key(|key| key.is_unconfirmed());
-    let dialog = next.map(|key| Dialog::host_key(key.presented.clone()));
-    cx.dialogs.extend(dialog);
-    continue_if_trusted(cx, answers)
+    match next {
+        Some(key) => vec![compare(&key.presented)],
+        None => access::open_next_page(cx, answers),
+    }
 }
 
 fn continue_if_trusted(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
@@ -248,4 +223,30 @@ fn headline(answers: &Answers) -> String {
         _ => "These machines are new to this computer. Accept their host keys?",
     }
     .to_owned()
+}
+
+pub(crate) fn on_compared(
+    cx: &mut Context,
+    answers: &mut Answers,
+    shown: &PresentedHostKey,
+    is_accepted: bool,
+) -> Vec<Effect> {
+    if is_accepted {
+        let mut effects = keys::accept(cx, answers, shown);
+        effects.extend(compare_next(cx, answers));
+        return effects;
+    }
+
+    if shown.status == HostKeyStatus::New {
+        let message = "Not accepted. If that is the wrong machine, go back and correct it.";
+        cx.notice = Some(message.to_owned());
+        return Vec::new();
+    }
+    let untrusted = keys::untrusted(answers).into_iter().map(|key| &key.presented);
+    let next = untrusted.skip_while(|key| key.host != shown.host).nth(1);
+    Vec::from_iter(next.map(compare))
+}
+
+fn compare(key: &PresentedHostKey) -> Effect {
+    Effect::AskLater(WizardDialog::HostKey(Box::new(key.clone())))
 }

@@ -15,15 +15,14 @@ use crate::{
     logic::machine_list::parse_machine,
     ui::screen::{
         frame::{
-            Context, Destination, Effect, Exit, Form, Page, PageId, Question, StepStatus,
+            Context, Destination, Exit, Form, Page, PageId, Question, StepStatus,
             form::{controls::Controls, focus::Focus},
         },
         kit::{
             field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
             theme::Theme,
         },
-        model::job::Job,
-        wizard::Answers,
+        wizard::{Answers, Effect, WizardJob},
     },
 };
 
@@ -121,7 +120,7 @@ impl Import {
     fn start(&mut self, job: ImportJob) -> Vec<Effect> {
         self.running = Some(job.clone());
         self.error = None;
-        vec![Effect::AcceptPrompts(true), Effect::Job(Job::Import(job))]
+        vec![Effect::AcceptPrompts(true), Effect::Job(WizardJob::Import(job))]
     }
 
     fn discovery(&self) -> ImportJob {
@@ -225,7 +224,7 @@ impl Form<Answers> for Import {
             Stage::Saved(_) => {
                 *self = Self::default();
                 vec![
-                    Effect::Job(Job::Scan { check_host: false }),
+                    Effect::Job(WizardJob::Scan { check_host: false }),
                     Effect::Open(Destination::Page(PageId::Welcome)),
                 ]
             }

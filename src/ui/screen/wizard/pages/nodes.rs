@@ -11,8 +11,7 @@ use crate::{
     logic::machine_list::{self, MachineList, Part},
     ui::screen::{
         frame::{
-            Context, Destination, Dialog, DialogKind, Effect, Exit, Form, Page, Question,
-            dialog::choice::Choice,
+            Context, Destination, Exit, Form, Page, Question,
             form::{controls::Controls, focus::Focus},
             sidebar,
         },
@@ -21,8 +20,9 @@ use crate::{
             theme::Theme,
         },
         wizard::{
-            Answers,
+            Answers, Effect, WizardDialog,
             answers::nodes::{self, Row, RowId},
+            dialogs::MAX_LISTS,
         },
     },
 };
@@ -63,7 +63,7 @@ impl Nodes {
     }
 
     /// Adds a pasted list below the other rows.
-    fn add_list(
+    pub(crate) fn add_list(
         &mut self,
         cx: &mut Context,
         answers: &mut Answers,
@@ -319,11 +319,9 @@ impl Page<Answers> for Nodes {
         answers: &mut Answers,
         text: &str,
     ) -> Option<Vec<Effect>> {
-        let lists = machine_list::parse_lists(text, Choice::LISTS.len());
+        let lists = machine_list::parse_lists(text, MAX_LISTS);
         if !lists.is_empty() {
-            cx.dialogs
-                .push_front(Dialog::Choose { kind: DialogKind::PastedLists(lists), selected: 0 });
-            return Some(Vec::new());
+            return Some(vec![Effect::Ask(WizardDialog::PastedLists(lists))]);
         }
 
         let list = machine_list::parse(text).map_err(String::from);
@@ -338,22 +336,6 @@ impl Page<Answers> for Nodes {
             None => false,
         };
         (!is_for_field).then(|| self.add_list(cx, answers, list))
-    }
-
-    fn on_answer(
-        &mut self,
-        cx: &mut Context,
-        answers: &mut Answers,
-        kind: DialogKind,
-        choice: Choice,
-    ) -> Vec<Effect> {
-        let (DialogKind::PastedLists(lists), Choice::List(index)) = (kind, choice) else {
-            return Vec::new();
-        };
-        lists
-            .into_iter()
-            .nth(index)
-            .map_or_else(Vec::new, |(_, list)| self.add_list(cx, answers, Ok(list)))
     }
 }
 

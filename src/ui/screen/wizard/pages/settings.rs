@@ -8,7 +8,7 @@ use crate::{
     cluster::{backup::BackupPolicy, releases},
     ui::screen::{
         frame::{
-            Context, Destination, Effect, Exit, Form, Page, PageId, Question,
+            Context, Destination, Exit, Form, Page, PageId, Question,
             form::{controls::Controls, focus::Focus, view::FormView},
             sidebar,
         },
@@ -17,7 +17,7 @@ use crate::{
             row_writer::RowWriter, theme::Theme,
         },
         wizard::{
-            Answers,
+            Answers, Effect,
             answers::{
                 etcd::{self, Setting, version},
                 nodes,

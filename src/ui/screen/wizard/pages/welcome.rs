@@ -3,7 +3,7 @@
 pub(crate) mod logo;
 pub(crate) mod view;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use ratatui::buffer::Buffer;
 
@@ -14,15 +14,14 @@ use crate::{
     runtime::practice::{self, Check},
     ui::screen::{
         frame::{
-            Context, Destination, Dialog, DialogKind, Effect, Exit, Form, Page, PageId, StepStatus,
-            dialog::choice::Choice,
+            Context, Destination, Exit, Form, Page, PageId, StepStatus,
             form::{controls::Controls, focus::Focus},
             sidebar,
         },
         kit::{
             key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
         },
-        wizard::{Answers, answers::draft::Draft, menu_item::MenuItem},
+        wizard::{Answers, Effect, Outcome, WizardDialog, answers::draft::Draft},
     },
 };
 
@@ -43,6 +42,19 @@ pub struct Welcome {
     pub machines: Option<usize>,
     /// The name to build practice machines for.
     pub student: Option<Student>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum MenuItem {
+    Practice,
+    OwnServers,
+    Import,
+    /// Watch the recorded run.
+    Watch,
+    /// Continue an unfinished wizard.
+    ResumeDraft,
+    /// A listed cluster, by the path of its file.
+    KnownCluster(PathBuf),
 }
 
 impl Welcome {
@@ -177,11 +189,18 @@ impl Welcome {
         let checks = &self.checks;
         let missing: Vec<_> = checks.iter().flat_map(|check| &check.to_install).copied().collect();
         if missing.is_empty() && self.has_machines() {
-            return start_practice(answers);
+            return answers.finish(Outcome::Practice);
         }
-        let install = Dialog::install(missing.join(", "), self.has_sample());
-        cx.dialogs.push_back(install);
-        Vec::new()
+        let (packages, replaces_sample) = (missing.join(", "), self.has_sample());
+        vec![Effect::AskLater(WizardDialog::Install { packages, replaces_sample })]
+    }
+
+    /// The user has agreed to build the machines.
+    pub(crate) fn on_install(&self, answers: &mut Answers) -> Vec<Effect> {
+        if !self.has_token && !self.has_machines() {
+            return vec![Effect::Ask(WizardDialog::Student)];
+        }
+        answers.finish(Outcome::Practice)
     }
 }
 
@@ -216,15 +235,13 @@ impl Form<Answers> for Welcome {
                 self.focus.set(MenuItem::OwnServers);
                 self.unfinished.take().map(|draft| draft.restore(cx, answers)).unwrap_or_default()
             }
-            item => {
-                answers.menu_choice = Some(match self.selected_cluster(cx, answers) {
-                    Some(ClusterSummary { folder: Folder::Deleted, name, .. }) => {
-                        MenuItem::Forget(name.clone())
-                    }
-                    _ => item.clone(),
-                });
-                vec![Effect::Exit(Exit::MenuChoice)]
-            }
+            MenuItem::Watch => answers.finish(Outcome::Watch),
+            MenuItem::KnownCluster(file) => answers.finish(match self.cluster(file) {
+                Some(ClusterSummary { folder: Folder::Deleted, name, .. }) => {
+                    Outcome::Forget(name.clone())
+                }
+                _ => Outcome::KnownCluster(file.clone()),
+            }),
         }
     }
 
@@ -313,23 +330,6 @@ impl Page<Answers> for Welcome {
         }
     }
 
-    fn on_answer(
-        &mut self,
-        cx: &mut Context,
-        answers: &mut Answers,
-        _: DialogKind,
-        choice: Choice,
-    ) -> Vec<Effect> {
-        match choice {
-            Choice::Install if !self.has_token && !self.has_machines() => {
-                cx.dialogs.push_front(Dialog::student(None));
-                Vec::new()
-            }
-            Choice::Install | Choice::Submit => start_practice(answers),
-            _ => Vec::new(),
-        }
-    }
-
     fn breadcrumbs(&self, _: &Context, _: &Answers) -> Vec<(StepStatus, &'static str)> {
         vec![(StepStatus::Current, "Welcome")]
     }
@@ -346,10 +346,4 @@ fn describe_opening(cluster: &ClusterSummary) -> &'static str {
     } else {
         "Checks every node and member. Changes nothing."
     }
-}
-
-/// Closes the screen, so that the caller builds the practice machines.
-pub(crate) fn start_practice(answers: &mut Answers) -> Vec<Effect> {
-    answers.menu_choice = Some(MenuItem::Practice);
-    vec![Effect::Exit(Exit::MenuChoice)]
 }

@@ -13,16 +13,13 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         cluster::{
-            Live,
+            ClusterDialog, ClusterJob, Effect, Live,
             fixes::{self, FixOffer},
+            jobs::Artifact,
             live,
         },
-        frame::{
-            Context, Destination, Dialog, DialogKind, Effect, Exit, JobError, ReplaySource,
-            form::controls::Controls,
-        },
+        frame::{Context, Destination, Exit, JobError, ReplaySource, form::controls::Controls},
         kit::{key_hint::KeyHint, keymap::Command},
-        model::job::{Artifact, Job},
         run::{
             polls,
             problems::{Problem, problems},
@@ -164,11 +161,7 @@ impl FailurePanel {
             FailureAction::Watch(step) => {
                 vec![Effect::OpenReplay(ReplaySource::Recorded(step))]
             }
-            FailureAction::UndoAll => {
-                let name = cx.run.started.as_ref().map(|s| s.cluster.to_string());
-                cx.dialogs.push_front(Dialog::undo_all(name.unwrap_or_default()));
-                Vec::new()
-            }
+            FailureAction::UndoAll => vec![Effect::Ask(ClusterDialog::undo_all(cx))],
             FailureAction::Leave => vec![Effect::Exit(Exit::Quit)],
         }
     }
@@ -180,14 +173,13 @@ impl FailurePanel {
         let Some(remedy) = self.remedies(cx).get(index).cloned() else { return Vec::new() };
 
         if let Remedy::File { .. } = remedy {
-            cx.dialogs.push_front(Dialog::remedy(node, remedy));
-            return Vec::new();
+            return vec![Effect::Ask(ClusterDialog::Remedy { node, remedy })];
         }
         self.apply_remedy(node, remedy)
     }
 
     /// Applies the remedy, and retries the node.
-    fn apply_remedy(&mut self, node: MemberName, remedy: Remedy) -> Vec<Effect> {
+    pub(crate) fn apply_remedy(&mut self, node: MemberName, remedy: Remedy) -> Vec<Effect> {
         *self = Self::default();
         vec![
             Effect::Open(Destination::ResumedRun),
@@ -279,14 +271,6 @@ impl FailurePanel {
         key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
         key_hints
     }
-
-    /// Applies a remedy once the user has approved the file.
-    pub(super) fn on_answer(&mut self, kind: DialogKind) -> Vec<Effect> {
-        match kind {
-            DialogKind::Remedy { node, remedy } => self.apply_remedy(node, remedy),
-            _ => Vec::new(),
-        }
-    }
 }
 
 /// Whether the page's headline is about the cluster, so that the problem's message goes into the panel.
@@ -298,7 +282,7 @@ pub(super) fn has_cluster_headline(cx: &Context, live: &Live) -> bool {
 pub(super) fn handle_command(command: Command) -> Vec<Effect> {
     match command {
         Command::Shell => vec![Effect::Open(Destination::Shell)],
-        Command::Bundle => vec![Effect::Job(Job::SaveArtifact(Artifact::Bundle))],
+        Command::Bundle => vec![Effect::Job(ClusterJob::SaveArtifact(Artifact::Bundle))],
         Command::Back => vec![Effect::Exit(Exit::Back)],
         Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
         _ => Vec::new(),

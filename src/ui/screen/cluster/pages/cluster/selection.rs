@@ -4,8 +4,8 @@ use super::{Cluster, ClusterControl};
 use crate::{
     logic::steps::Operation,
     ui::screen::{
-        cluster::{Live, fixes, live::health::shows_failure, operations},
-        frame::{Context, Effect, Overlay, form::controls::Controls},
+        cluster::{Effect, Live, fixes, live::health::shows_failure, operations},
+        frame::{Context, Overlay, form::controls::Controls},
         kit::{key_hint::KeyHint, keymap::Command},
         run::polls,
     },

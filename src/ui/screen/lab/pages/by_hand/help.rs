@@ -7,8 +7,8 @@ use crate::{
     logic::record::Detail,
     runtime::engine::RunCommand,
     ui::screen::{
-        frame::{Context, Effect, HandOver},
-        lab::{LabState, required_work},
+        frame::{Context, HandOver},
+        lab::{Effect, LabState, required_work},
         run::hand_over,
     },
 };

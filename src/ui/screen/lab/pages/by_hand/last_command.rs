@@ -17,8 +17,8 @@ use crate::{
     },
     runtime::engine::RunCommand,
     ui::screen::{
-        frame::{Context, Effect},
-        lab::{LabState, repair_shell},
+        frame::Context,
+        lab::{Effect, LabState, repair_shell},
     },
 };
 

@@ -7,7 +7,7 @@ use crate::{
     event::{Hint, Step, words::capitalize},
     ui::screen::{
         frame::{
-            Context, Effect, Form, HandOver, Overlay,
+            Context, Form, HandOver, Overlay,
             form::{controls::Controls, focus::Focus, view::FormView},
         },
         kit::{
@@ -19,7 +19,7 @@ use crate::{
             text::cells,
             theme::Theme,
         },
-        lab::{LabState, predictions, required_work},
+        lab::{Effect, LabState, predictions, required_work},
         run::hand_over,
     },
 };

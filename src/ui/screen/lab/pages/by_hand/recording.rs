@@ -7,9 +7,9 @@ use crate::{
     cluster::Secret,
     logic::record::{Detail, shell::ShellPurpose},
     ui::screen::{
-        frame::{Context, Effect},
+        frame::Context,
         kit::{key_hint::KeyHint, keymap::Command, text},
-        lab::LabState,
+        lab::{Effect, LabState},
     },
 };
 

@@ -7,8 +7,8 @@ use crate::{
     logic::{record::Detail, run_view::node_steps::StepState},
     runtime::engine::RunCommand,
     ui::screen::{
-        frame::{Context, Effect, PageId, StepStatus},
-        lab::LabState,
+        frame::{Context, PageId, StepStatus},
+        lab::{Effect, LabState},
         run::hand_over,
     },
 };

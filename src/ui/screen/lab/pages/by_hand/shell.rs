@@ -16,9 +16,9 @@ use crate::{
     logic::findings::shell::ShellMistake,
     runtime::{engine::RunCommand, ssh::shell::ShellAccount},
     ui::screen::{
-        frame::{Context, Effect, PageId},
+        frame::{Context, PageId},
         kit::keymap::Command,
-        lab::LabState,
+        lab::{Effect, LabState},
     },
 };
 

@@ -87,7 +87,7 @@ pub(crate) fn draw(
 
 /// A setup by hand takes the row of the status line, while that is empty.
 fn body(page: &ByHand, cx: &Context, lab: &LabState, parts: &Parts) -> Rect {
-    let is_covered = cx.notice.is_some() || !cx.dialogs.is_empty() || cx.overlay.is_some();
+    let is_covered = cx.notice.is_some() || cx.dialog_count > 0 || cx.overlay.is_some();
     let has_status = is_covered || page.is_replay || !page.status_line(cx, lab).is_empty();
     Rect { height: parts.body.height + u16::from(!has_status), ..parts.body }
 }

@@ -12,7 +12,7 @@ use crate::{
         training::drill::{StopPermission, may_stop},
     },
     runtime::engine::RunCommand,
-    ui::screen::frame::{Context, Effect},
+    ui::screen::{frame::Context, lab::Effect},
 };
 
 /// As many open questions as the course still requires, in the order in which to answer them.

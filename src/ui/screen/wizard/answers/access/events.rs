@@ -9,9 +9,9 @@ use crate::{
     cluster::Address,
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt, Reply},
     ui::screen::{
-        frame::{Context, Effect},
+        frame::Context,
         wizard::{
-            Answers,
+            Answers, Effect,
             answers::{etcd::version, nodes::LoginResult},
         },
     },

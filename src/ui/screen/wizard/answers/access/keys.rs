@@ -9,8 +9,8 @@ use super::{
 use crate::{
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Reply},
     ui::screen::{
-        frame::{Context, Effect},
-        wizard::Answers,
+        frame::Context,
+        wizard::{Answers, Effect},
     },
 };
 

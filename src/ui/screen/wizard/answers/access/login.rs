@@ -8,7 +8,10 @@ use super::{State, drop_prompts, retry_refused, rows};
 use crate::{
     cluster::Login,
     runtime::ssh::{prompt::Prompt, ssh_config::UserSource},
-    ui::screen::{frame::Effect, kit::field::Field, wizard::Answers},
+    ui::screen::{
+        kit::field::Field,
+        wizard::{Answers, Effect},
+    },
 };
 
 /// The fields, and the values that the logins use. Text counts once the user leaves its field.

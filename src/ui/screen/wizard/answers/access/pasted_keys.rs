@@ -7,8 +7,8 @@ use super::keys::{self, unconfirmed_count};
 use crate::{
     runtime::ssh::host_keys,
     ui::screen::{
-        frame::{Context, Effect},
-        wizard::Answers,
+        frame::Context,
+        wizard::{Answers, Effect},
     },
 };
 
@@ -99,14 +99,6 @@ pub(crate) fn paste(cx: &mut Context, answers: &mut Answers, text: &str) -> Vec<
     let newly_accepted = before.saturating_sub(unconfirmed_count(answers));
     let mismatches = answers.access.keys.values().filter(|key| key.differs()).count();
     cx.notice = Some(describe_result(newly_accepted, mismatches));
-
-    // Close comparison dialogs for keys that are now accepted.
-    cx.dialogs.retain(|dialog| match dialog.presented_key() {
-        Some(presented) => {
-            answers.access.keys.get(&presented.host).is_some_and(|key| !key.accepted)
-        }
-        None => true,
-    });
     effects
 }
 

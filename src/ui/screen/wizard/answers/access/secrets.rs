@@ -10,7 +10,10 @@ use super::{Phase, keys, rows};
 use crate::{
     cluster::Secret,
     runtime::ssh::prompt::{Prompt, Reply},
-    ui::screen::{frame::Effect, kit::field::Field, wizard::Answers},
+    ui::screen::{
+        kit::field::Field,
+        wizard::{Answers, Effect},
+    },
 };
 
 #[derive(Clone, Debug)]

@@ -9,10 +9,9 @@ use crate::{
         search::{SearchRequest, SearchResult},
     },
     ui::screen::{
-        frame::{Context, Destination, Effect, JobError, PageId},
-        model::job::Job,
+        frame::{Context, Destination, JobError, PageId},
         wizard::{
-            Answers,
+            Answers, Effect, WizardJob,
             answers::{access, etcd::purpose, nodes::LoginResult},
         },
     },
@@ -174,7 +173,7 @@ pub(crate) fn advance(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
     let request = Box::new(SearchRequest { members, nodes, folder, ca: None });
     answers.certificates.on_nodes.members.clone_from(&request.members);
     answers.certificates.on_nodes.search = Search::Running(request.clone());
-    vec![Effect::Job(Job::SearchNodes(request))]
+    vec![Effect::Job(WizardJob::SearchNodes(request))]
 }
 
 /// Takes the result of a search, unless a newer one has replaced it.

@@ -8,9 +8,8 @@ use crate::{
     logic::{machine_list::Machine, survey::Facts},
     runtime::ssh::connect::{AuthMethod, RootAccess},
     ui::screen::{
-        frame::{Context, Effect, PageId},
-        model::job::{Job, LoginRequest},
-        wizard::Answers,
+        frame::{Context, PageId},
+        wizard::{Answers, Effect, WizardJob, jobs::LoginRequest},
     },
 };
 
@@ -150,7 +149,12 @@ pub(crate) fn start_logins(answers: &mut Answers) -> Vec<Effect> {
         }
 
         let (machine, cluster) = (Box::new(machine.clone()), Box::new(cluster.clone()));
-        effects.push(Effect::Job(Job::TryLogin(LoginRequest { name, machine, address, cluster })));
+        effects.push(Effect::Job(WizardJob::TryLogin(LoginRequest {
+            name,
+            machine,
+            address,
+            cluster,
+        })));
         if row.route().is_none() {
             nodes.rows[index].lookup = Lookup::Running;
         }

@@ -5,11 +5,10 @@ use crate::{
     pki::Verdict,
     runtime::fetch::offer::Offer,
     ui::screen::{
-        frame::{Context, Destination, Effect},
+        frame::{Context, Destination},
         kit::field::Field,
-        model::job::Job,
         wizard::{
-            Answers,
+            Answers, Effect, WizardJob,
             answers::{
                 certificates::{self, Folder, Origin, View, folder_contents, on_nodes},
                 etcd,
@@ -119,7 +118,7 @@ pub(super) fn request(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
     match etcd::cluster(answers) {
         Ok(cluster) => {
             let folder = answers.etcd.folder().to_owned();
-            vec![Effect::Job(Job::WriteCsrs {
+            vec![Effect::Job(WizardJob::WriteCsrs {
                 cluster: Box::new(cluster),
                 folder,
                 members,

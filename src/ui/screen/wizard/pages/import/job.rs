@@ -7,8 +7,8 @@ use crate::{
     cluster::ClusterName,
     logic::findings::Diagnosis,
     ui::screen::{
-        frame::{Context, Effect, Exit, JobError, PageId},
-        wizard::{Answers, menu_item::MenuItem},
+        frame::{Context, JobError, PageId},
+        wizard::{Answers, Effect, Outcome},
     },
 };
 
@@ -39,7 +39,6 @@ pub enum ImportReport {
 
 /// Closes the screen, so that the caller checks the cluster. From there, Esc leads to Welcome.
 pub(crate) fn open_cluster(cx: &mut Context, answers: &mut Answers, file: PathBuf) -> Vec<Effect> {
-    answers.menu_choice = Some(MenuItem::Imported(file));
     cx.page = PageId::Welcome;
-    vec![Effect::Exit(Exit::MenuChoice)]
+    answers.finish(Outcome::Imported(file))
 }

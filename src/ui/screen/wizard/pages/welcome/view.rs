@@ -5,7 +5,7 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{Welcome, logo};
+use super::{MenuItem, Welcome, logo};
 use crate::{
     app::{cluster_list::Folder, known_clusters::ClusterSummary},
     base::sanitize,
@@ -15,7 +15,7 @@ use crate::{
     pki::Verdict,
     runtime::practice::Check,
     ui::screen::{
-        frame::{Context, form::view::FormView},
+        frame::{Context, command_line::practice_command, form::view::FormView},
         kit::{
             layout::split_left,
             panel::{FRAME_ROWS, Panel},
@@ -23,8 +23,7 @@ use crate::{
             text::{self, cells},
             theme::Theme,
         },
-        run::command_line::practice_command,
-        wizard::{Answers, menu_item::MenuItem, order as wizard},
+        wizard::{Answers, order as wizard},
     },
 };
 
@@ -76,13 +75,11 @@ fn draw_details(
     mut writer: RowWriter<'_>,
 ) {
     let (title, help): (_, &[&str]) = match page.selected(cx, answers) {
-        Some(MenuItem::OwnServers | MenuItem::NewCluster(_)) => {
-            ("What you need", &OWN_SERVERS_HELP)
-        }
-        Some(MenuItem::Import | MenuItem::Imported(_)) => ("What you need", &IMPORT_HELP),
+        Some(MenuItem::OwnServers) => ("What you need", &OWN_SERVERS_HELP),
+        Some(MenuItem::Import) => ("What you need", &IMPORT_HELP),
         Some(MenuItem::Watch) => ("What you need", &WATCH_HELP),
         Some(MenuItem::ResumeDraft) => ("Where you left off", &RESUME_HELP),
-        Some(MenuItem::KnownCluster(_) | MenuItem::Forget(_)) => {
+        Some(MenuItem::KnownCluster(_)) => {
             return draw_cluster_details(page, cx, answers, theme, &mut writer);
         }
         Some(MenuItem::Practice) | None => {
@@ -199,7 +196,6 @@ fn menu_line(
             }
             return line;
         }
-        MenuItem::NewCluster(_) | MenuItem::Imported(_) | MenuItem::Forget(_) => return line,
     };
 
     line.push_span(Span::styled(title.clone(), style));

@@ -13,17 +13,14 @@ use crate::{
             pages::cluster::{Cluster, headline as cluster_headline},
             widgets::cluster_overview,
         },
-        frame::{Context, Form, form::view::FormView},
+        frame::{Context, Form, command_line, form::view::FormView},
         kit::{
             panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS, Panel},
             row_writer::RowWriter,
             text,
             theme::Theme,
         },
-        run::{
-            command_line,
-            problems::{Problem, describe_changes, headline, problems},
-        },
+        run::problems::{Problem, describe_changes, headline, problems},
     },
 };
 
