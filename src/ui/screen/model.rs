@@ -226,13 +226,13 @@ impl Model {
 
     pub fn shell_has_focus(&self) -> bool {
         self.page == PageId::ByHand
-            && self.pages.lab.by_hand.in_shell
+            && self.pages.lab.by_hand.in_shell()
             && self.dialogs.is_empty()
             && self.overlay.is_none()
     }
 
     pub(crate) fn is_setup_by_hand(&self) -> bool {
-        self.page == PageId::ByHand && self.pages.lab.by_hand.follows_setup
+        self.page == PageId::ByHand && self.pages.lab.by_hand.is_setup()
     }
 
     /// A recorded shell has no program that would draw it again at the new size.

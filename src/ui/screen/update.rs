@@ -81,7 +81,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
 
     let by_hand = &model.pages.lab.by_hand;
     let is_copying_certificates =
-        model.page == PageId::ByHand && by_hand.step == Some(Step::Certificates);
+        model.page == PageId::ByHand && by_hand.step() == Some(Step::Certificates);
     let node = if is_copying_certificates { by_hand.node.as_ref() } else { None };
     effects.extend(widen(other_ca::watch(&mut model.cx, &mut model.lab, node)));
     model.sync();
@@ -149,7 +149,7 @@ fn recorded_view(model: &Model) -> Option<Looked> {
 
     let node = model.selected()?;
     let step = if by_hand {
-        model.pages.lab.by_hand.step
+        model.pages.lab.by_hand.step()
     } else if guided {
         model.pages.run.guided.step
     } else {

@@ -21,7 +21,7 @@ use crate::ui::screen::{
         pages::{cluster, connect},
         widgets::journal,
     },
-    frame::{Source, buttons as menu},
+    frame::{Source, buttons},
     kit::{
         ascii,
         layout::{self, Extras, Parts},
@@ -32,9 +32,9 @@ use crate::ui::screen::{
     },
     lab::pages::{by_hand, drill},
     model::pages::page,
-    replay::view as replay,
+    replay,
     run::widgets::{diffs, log, member_table, script},
-    wizard::pages::etcd::file as draft,
+    wizard::pages::etcd,
 };
 
 /// In a narrower replay, a page that fills the window keeps all of it, and the bar has the chapters.
@@ -117,7 +117,7 @@ fn draw_panes(
     header::draw(model, theme, &parts, buf);
     draw_body(model, overlay, theme, &parts, buf);
     if model.replay.is_none() {
-        menu::draw_buttons(model, &outline, theme, parts.buttons, buf);
+        buttons::draw_buttons(model, &outline, theme, parts.buttons, buf);
     }
     if let Some(area) = parts.sidebar {
         draw_sidebar(model, theme, area, buf);
@@ -126,7 +126,7 @@ fn draw_panes(
         draw(model, theme, RowWriter::new(area, buf));
     }
     if let (Some(replay), Some(area)) = (seekable_replay, parts.timeline) {
-        replay::draw_progress_bar(model, replay, theme, area, buf);
+        replay::view::draw_progress_bar(model, replay, theme, area, buf);
     }
     parts
 }
@@ -184,7 +184,7 @@ fn draw_body(
 fn draw_sidebar(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let is_why = model.overlay == Some(Overlay::Why);
     match &model.replay {
-        Some(replay) if !is_why => replay::draw_sidebar(model, replay, theme, area, buf),
+        Some(replay) if !is_why => replay::view::draw_sidebar(model, replay, theme, area, buf),
         _ => sidebar::draw_column(model, theme, area, buf),
     }
 }
@@ -198,7 +198,7 @@ fn draw_overlay(model: &Model, overlay: Overlay, theme: &Theme, writer: RowWrite
         }
         Overlay::Log => log::draw(model, theme, writer),
         Overlay::Diffs if model.page == PageId::Etcd => {
-            draft::draw(model, &model.answers, theme, writer)
+            etcd::file::draw(model, &model.answers, theme, writer)
         }
         Overlay::Diffs => diffs::draw(model, theme, writer),
         Overlay::Checks => {

@@ -6,7 +6,14 @@ use crate::{
     ui::screen::{
         Capabilities, Model, PageId,
         frame::Source,
-        lab::{LabState, pages::by_hand::ByHand, repair_shell::RepairShell},
+        lab::{
+            LabState,
+            pages::by_hand::{
+                ByHand,
+                mode::{KeyOwner, Mode},
+            },
+            repair_shell::RepairShell,
+        },
         model::pages::page,
         replay,
         run::polls,
@@ -102,20 +109,20 @@ fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
         return;
     };
 
-    match purpose {
+    model.pages.lab.by_hand.mode = match purpose {
         ShellPurpose::Step { step } => {
-            model.pages.lab.by_hand.step = Some(step);
-            model.pages.lab.by_hand.follows_setup = view.is_some_and(|view| view.guided)
+            let is_setup = view.is_some_and(|view| view.guided)
                 && model.running()
                 && model.run.changes.is_empty();
+            if is_setup { Mode::Setup(step) } else { Mode::Step(step) }
         }
         ShellPurpose::Exercise(progress) => {
             model.lab.shell = RepairShell::recorded(model, node.clone(), progress);
-            model.pages.lab.by_hand.lacks_checklist = model.lab.shell.is_none();
+            if model.lab.shell.is_some() { Mode::Repair } else { Mode::ShellOnly }
         }
-    }
+    };
     model.pages.lab.by_hand.node = Some(node.clone());
-    model.pages.lab.by_hand.is_replay = true;
+    model.pages.lab.by_hand.keys = KeyOwner::Replay;
 
     if let Some((shell_node, rows)) = &model.cx.run.shell_screen
         && *shell_node == node

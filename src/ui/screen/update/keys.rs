@@ -13,7 +13,7 @@ use crate::ui::screen::{
         word::Word,
     },
     model::{Effect, pages::page, status_line, widen},
-    wizard::order as wizard,
+    wizard::order,
 };
 
 pub(super) fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
@@ -104,7 +104,7 @@ fn synonym(model: &Model, key: &KeyEvent) -> Option<Command> {
 
 /// Whether quitting now would lose typed text. The wizard saves its answers.
 fn has_unsaved_text(model: &mut Model) -> bool {
-    if wizard::is_open(model) || !model.dialogs.is_empty() {
+    if order::is_open(model) || !model.dialogs.is_empty() {
         return false;
     }
     (0..model.outline().controls.len()).any(|index| {

@@ -8,7 +8,7 @@ use crate::{
         kit::scroll::Scroll,
         lab::repair_shell,
         model::{Effect, pages::page, widen},
-        wizard::order as wizard,
+        wizard::order,
     },
 };
 
@@ -35,8 +35,8 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
             }
             _ => PageId::Run,
         },
-        Destination::Next => return widen(wizard::go_forward(cx, answers)),
-        Destination::Previous => return widen(wizard::go_back(cx, answers)),
+        Destination::Next => return widen(order::go_forward(cx, answers)),
+        Destination::Previous => return widen(order::go_back(cx, answers)),
         Destination::ByHand { node, step } => {
             return widen(model.pages.lab.by_hand.open(cx, lab, node, step));
         }

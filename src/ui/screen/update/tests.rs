@@ -386,7 +386,7 @@ fn guided_cannot_be_paused_and_s_opens_a_shell_for_its_step() {
     else {
         panic!("expected OpenShell and Follow");
     };
-    assert_eq!(model.pages.lab.by_hand.step, Some(Step::Certificates));
+    assert_eq!(model.pages.lab.by_hand.step(), Some(Step::Certificates));
 }
 
 #[test]

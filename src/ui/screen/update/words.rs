@@ -12,7 +12,7 @@ use crate::ui::screen::{
         word::Word,
     },
     model::{Effect, pages::page, status_line},
-    wizard::order as wizard,
+    wizard::order,
 };
 
 /// How long a letter such as `q` waits for a second character, where users expect a field.
@@ -88,7 +88,7 @@ fn run_as_command(model: &mut Model, outline: &Outline, ch: char) -> Option<Vec<
 /// Whether `command` has to wait: it cannot be undone, and its letter may well begin a word.
 fn is_delayed(model: &Model, command: Command) -> bool {
     let is_connecting = model.page == PageId::Run && !model.run.ready && !model.run.went;
-    let has_question = wizard::is_open(model) || page!(model, question()).is_some();
+    let has_question = order::is_open(model) || page!(model, question()).is_some();
     let is_final = matches!(
         command,
         Command::Quit | Command::Add | Command::Shell | Command::Bookmark | Command::Bundle

@@ -11,7 +11,7 @@ use crate::ui::screen::{
     Model,
     frame::{Choice, DialogView, dialog::MAX_WIDTH, mouse::Target},
     kit::{
-        field::{Field, view as field},
+        field::{self, Field},
         panel::Panel,
         row_writer::RowWriter,
         text::{self, cells},
@@ -77,7 +77,7 @@ fn draw_choices(
 fn draw_input(input: &Field, inner: Rect, writer: &mut RowWriter<'_>) -> Position {
     let available = usize::from(inner.width).saturating_sub(2);
     let [before, under, after] =
-        field::split_at_cursor(&input.display(), input.cursor(), available);
+        field::view::split_at_cursor(&input.display(), input.cursor(), available);
     let column = cells(2 + text::width(&before));
     writer.line(format!("> {before}{under}{after}"));
     Position::new(inner.x.saturating_add(column), inner.bottom().saturating_sub(1))

@@ -22,9 +22,9 @@ use crate::{
             text::{self, cells},
             theme::Theme,
         },
-        replay::view as replay,
+        replay,
         run::hand_over,
-        wizard::{answers::etcd, order as wizard},
+        wizard::{answers::etcd, order},
     },
 };
 
@@ -52,7 +52,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
 fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
     let mut line = Line::from(vec![Span::styled("quorate", theme.accent), "  ".into()]);
     let Some((name, total)) = cluster(model) else {
-        if !wizard::is_open(model) {
+        if !order::is_open(model) {
             line.push_span(theme.muted(env!("CARGO_PKG_VERSION")));
         }
         return line;
@@ -62,7 +62,7 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
         _ if model.replay.as_ref().is_some_and(|replay| replay.following) => {
             Span::styled("READ-ONLY", theme.strong)
         }
-        RunMode::Live if wizard::is_open(model) => Span::default(),
+        RunMode::Live if order::is_open(model) => Span::default(),
         RunMode::Live if model.is_lab() => theme.muted("lab"),
         RunMode::Live => Span::styled("LIVE", theme.strong),
         // The cluster's default name already shows that these are practice machines.
@@ -89,7 +89,7 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
 fn cluster(model: &Model) -> Option<(String, usize)> {
     let Some(started) = &model.run.started else {
         // The cluster is named after its machines, whose names come with the logins.
-        let is_named = wizard::page_index(model.page) >= wizard::page_index(PageId::Certificates);
+        let is_named = order::page_index(model.page) >= order::page_index(PageId::Certificates);
         let total = model.answers.nodes.members().ok()?.len();
         return is_named.then(|| (etcd::name(&model.answers).to_string(), total));
     };
@@ -107,7 +107,7 @@ fn state(model: &Model, theme: &Theme) -> Line<'static> {
     if matches!(model.page, PageId::Unreadable | PageId::Keys) {
         return Line::default();
     }
-    if model.run.started.is_none() || (wizard::is_open(model) && !has_changed(model)) {
+    if model.run.started.is_none() || (order::is_open(model) && !has_changed(model)) {
         return theme.muted(NO_CHANGES).into();
     }
     if model.is_set_aside() {
@@ -121,7 +121,7 @@ fn state(model: &Model, theme: &Theme) -> Line<'static> {
 /// The position of a replay, the time of the last check, or the run's elapsed time.
 fn time_note(model: &Model) -> String {
     if let Some(replay) = model.replay.as_ref().filter(|replay| !replay.following) {
-        return replay::position_label(replay);
+        return replay::view::position_label(replay);
     }
 
     if is_about_cluster(model)

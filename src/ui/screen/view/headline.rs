@@ -18,7 +18,7 @@ use crate::ui::screen::{
         text::{self, cells},
         theme::Theme,
     },
-    lab::{additions, predictions::view as prediction},
+    lab::{additions, predictions},
     model::pages::page,
 };
 
@@ -36,14 +36,14 @@ pub(crate) fn draw(model: &Model, theme: &Theme, body: Rect, buf: &mut Buffer) -
     let rows = extra_rows(model, theme, body, width, "  ");
     if rows.len() <= spare {
         let (area, rest) = split_top(rest, cells(rows.len()));
-        prediction::write(model, rows, RowWriter::new(area.inner(margin), buf));
+        predictions::view::write(model, rows, RowWriter::new(area.inner(margin), buf));
         return rest;
     }
 
     let panel_width = body.width.saturating_sub(FRAME_COLUMNS).into();
     let rows = extra_rows(model, theme, body, panel_width, "");
     let (area, rest) = split_top(rest, cells(rows.len()) + FRAME_ROWS);
-    prediction::write(model, rows, Panel::default().draw(theme, area, buf));
+    predictions::view::write(model, rows, Panel::default().draw(theme, area, buf));
     rest
 }
 
@@ -54,8 +54,9 @@ fn extra_rows(
     body: Rect,
     width: usize,
     indent: &str,
-) -> Vec<prediction::Row> {
-    let rows = prediction::rows(model, &model.lab, model.prediction_topic(), theme, body, width);
+) -> Vec<predictions::view::Row> {
+    let rows =
+        predictions::view::rows(model, &model.lab, model.prediction_topic(), theme, body, width);
     if !rows.is_empty() {
         return rows;
     }

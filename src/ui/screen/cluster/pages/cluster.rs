@@ -31,7 +31,7 @@ use crate::{
         },
         frame::{
             Context, Destination, Exit, Form, JobError, OpenedFrom, Overlay, Page, PageId,
-            Question, ReplaySource, buttons as menu,
+            Question, ReplaySource, buttons,
             form::{controls::Controls, focus::Focus},
             sidebar,
         },
@@ -115,7 +115,7 @@ impl Cluster {
     }
 
     fn is_behind_more(&self, cx: &Context, live: &Live) -> bool {
-        menu::is_behind_more(cx, &self.located(cx, live).outline)
+        buttons::is_behind_more(cx, &self.located(cx, live).outline)
     }
 
     /// Whether the control with the focus has left the page.
@@ -306,7 +306,7 @@ impl Page<Live> for Cluster {
 
         match self.selected(cx, live) {
             Some(action) => action.description(cx, live),
-            None => menu::NOTHING_SELECTED.to_owned(),
+            None => buttons::NOTHING_SELECTED.to_owned(),
         }
     }
 

@@ -5,7 +5,7 @@ use tui_input::InputRequest;
 use super::focus::Slot;
 use crate::ui::screen::{
     frame::{
-        Context, Effect, Form, buttons as menu,
+        Context, Effect, Form, buttons,
         page::{Effects, Folder},
     },
     kit::{
@@ -117,7 +117,7 @@ impl<S: Folder, F: Form<S>> FormDriver<S> for F {
             (Some(_), Command::Left | Command::Previous) if outline.is_on_more => {
                 return move_to(self, cx, state, before.slot(outline.focus));
             }
-            _ if is_forward && !outline.is_on_more && menu::is_before_more(cx, outline) => {
+            _ if is_forward && !outline.is_on_more && buttons::is_before_more(cx, outline) => {
                 self.focus().state_mut().is_on_more = true;
                 return Vec::new();
             }

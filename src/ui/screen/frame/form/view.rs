@@ -10,7 +10,7 @@ use super::controls::Controls;
 use crate::ui::screen::{
     frame::{Context, Form, mouse::Target, page::Folder},
     kit::{
-        field::{Field, view as field},
+        field::{self, Field},
         outline::Control,
         panel::Panel,
         row_writer::RowWriter,
@@ -71,7 +71,7 @@ impl<'a, Id: Clone + PartialEq> FormView<'a, Id> {
 
     /// The field alone, exactly `width` cells wide, for a table.
     pub(crate) fn cell(&self, id: &Id, field: &Field, width: usize) -> Vec<Span<'static>> {
-        field::render(field, self.has_focus(id), width, self.theme)
+        field::view::render(field, self.has_focus(id), width, self.theme)
     }
 
     /// Writes the field's error from `column` on, if it has one.

@@ -10,6 +10,7 @@ mod help;
 mod last_command;
 mod layout;
 mod menu;
+pub(crate) mod mode;
 mod progress;
 mod recording;
 mod repair;
@@ -26,7 +27,12 @@ use std::collections::BTreeMap;
 use ratatui::buffer::Buffer;
 
 pub use self::{emulator::Emulator, shell::Shell};
-use self::{emulator::InputState, encoding::encode_paste, menu::MenuEntry};
+use self::{
+    emulator::InputState,
+    encoding::encode_paste,
+    menu::MenuEntry,
+    mode::{KeyOwner, Mode},
+};
 use crate::{
     cluster::MemberName,
     event::{
@@ -69,31 +75,23 @@ use crate::{
 
 /// The step being done by hand, and the shell for it.
 #[derive(Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct ByHand {
     focus: Focus<MenuEntry>,
     /// The open menu, with its labels.
     menu: Vec<(MenuEntry, String)>,
-    /// The user does a setup, on any node and in any order. Otherwise, the page has one shell.
-    pub follows_setup: bool,
+    pub(crate) mode: Mode,
     /// `None` while the page is closed.
     pub node: Option<MemberName>,
-    /// `None` in a shell for a repair.
-    pub step: Option<Step>,
     /// The page that Enter and Esc return to.
     pub return_to: PageId,
 
-    /// Whether the shell has keyboard focus.
-    pub in_shell: bool,
+    pub(crate) keys: KeyOwner,
     /// The last key was the Ctrl-Y that took the focus from the shell.
     pub(crate) is_after_prefix: bool,
     /// The latest help given for the first open task.
     pub hint: Option<Hint>,
     /// The ID of the task that `hint` applies to.
     pub hinted_task: Option<String>,
-    pub is_replay: bool,
-    /// The replay shows an exercise that the current course lacks, so only the shell is drawn.
-    pub lacks_checklist: bool,
     pub is_enlarged: bool,
     /// The user has entered a command since the node or the step has changed.
     has_worked_here: bool,
@@ -123,7 +121,7 @@ impl ByHand {
         let is_recorded = cx.running() && step.has_hands();
         let opened = Detail::ChecklistOpened { node: node.clone(), step, hides_commands };
 
-        let mut effects = self.open_shell(cx, lab, node, Some(step));
+        let mut effects = self.open_shell(cx, lab, node, Mode::Step(step));
         if is_recorded {
             effects.push(record(opened));
         }
@@ -136,7 +134,10 @@ impl ByHand {
             return Vec::new();
         };
         lab.shell = Some(RepairShell::new(node.clone()));
-        self.open_shell(cx, lab, node, None).into_iter().chain(repair_shell::probe(lab)).collect()
+        self.open_shell(cx, lab, node, Mode::Repair)
+            .into_iter()
+            .chain(repair_shell::probe(lab))
+            .collect()
     }
 
     /// Moves to another node during a fault, which can affect several.
@@ -154,18 +155,18 @@ impl ByHand {
         cx: &mut Context,
         lab: &mut LabState,
         node: MemberName,
-        step: Option<Step>,
+        mode: Mode,
     ) -> Vec<Effect> {
         let from = std::mem::replace(&mut cx.page, PageId::ByHand);
         cx.overlay = None;
         cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
-        *self = Self { node: Some(node), step, return_to: from, ..Self::default() };
+        *self = Self { node: Some(node), mode, return_to: from, ..Self::default() };
         self.start_shell(cx, lab).into_iter().chain(self.watch(cx)).collect()
     }
 
     fn watch(&self, cx: &Context) -> Option<Effect> {
         let node = self.node.clone()?;
-        let step = self.step?;
+        let step = self.step()?;
         let can_watch = cx.accepts_commands() && step != Step::Preflight;
         can_watch.then(|| Effect::Send(RunCommand::Watch { nodes: vec![node], step }))
     }
@@ -178,13 +179,13 @@ impl ByHand {
         }
 
         let mut effects = Vec::new();
-        if self.follows_setup && !self.is_replay {
+        if self.is_setup() && !self.is_replay() {
             let selected = cx.selected().map(|node| &node.plan.name);
             if selected != self.node.as_ref() && cx.overlay.is_none() {
                 // The arrows in the menu may go on to a further node.
-                let in_shell = self.in_shell;
+                let keys = self.keys;
                 effects = self.switch_to_index(cx, lab, cx.node);
-                self.in_shell = in_shell;
+                self.keys = keys;
                 self.menu.clear();
                 self.focus.reset();
             }
@@ -209,7 +210,7 @@ impl ByHand {
             self.hinted_task = first_open;
         }
 
-        if self.needs_recheck(cx, event) && !self.follows_setup && cx.page == PageId::ByHand {
+        if self.needs_recheck(cx, event) && !self.is_setup() && cx.page == PageId::ByHand {
             Vec::from_iter(self.watch(cx))
         } else {
             Vec::new()
@@ -227,7 +228,7 @@ impl ByHand {
             // quorate has taken the step over, which ends the checks.
             RunEvent::StepEnded { node, step, by: By::Quorate, .. } => {
                 let is_by_quorate = self.checklist(cx).is_some_and(|list| list.mode.is_none());
-                is_this_node(node) && self.step == Some(*step) && is_by_quorate
+                is_this_node(node) && self.step() == Some(*step) && is_by_quorate
             }
             _ => false,
         }
@@ -240,7 +241,7 @@ impl ByHand {
 
     /// The step's tasks on this node, in order.
     pub fn tasks<'a>(&self, cx: &'a Context) -> Vec<&'a TaskState> {
-        let (Some(node), Some(step)) = (self.node(cx), self.step) else { return Vec::new() };
+        let (Some(node), Some(step)) = (self.node(cx), self.step()) else { return Vec::new() };
         node.tasks.iter().filter(|task| cx.run.is_planned(&node.plan.name, step, task)).collect()
     }
 
@@ -253,7 +254,7 @@ impl ByHand {
     }
 
     fn checklist<'a>(&self, cx: &'a Context) -> Option<&'a Checklist> {
-        cx.run.guidance.checklist(self.node.as_ref()?, self.step?)
+        cx.run.guidance.checklist(self.node.as_ref()?, self.step()?)
     }
 
     fn is_automatic(&self, cx: &Context, task: &TaskState) -> bool {
@@ -312,22 +313,22 @@ impl ByHand {
     /// The state of the checks, while the step is being checked.
     pub fn watch_state<'a>(&self, cx: &'a Context) -> Option<&'a WatchState> {
         let watch = self.node(cx)?.watch.as_ref()?;
-        (Some(watch.step) == self.step && cx.accepts_commands()).then_some(watch)
+        (Some(watch.step) == self.step() && cx.accepts_commands()).then_some(watch)
     }
 
     /// Whether the step has ended with all its tasks done, by hand or by quorate. In a setup by
     /// hand, only the last step counts.
     pub fn done(&self, cx: &Context, lab: &LabState) -> bool {
         // In older logs, the page stays at a step that is done.
-        if self.follows_setup && (!self.is_replay || cx.run.is_followed) {
-            return self.step == Some(Step::Verify)
+        if self.is_setup() && (!self.is_replay() || cx.run.is_followed) {
+            return self.step() == Some(Step::Verify)
                 && cx.run.is_verified_by_hand()
                 && checklist::first_mistake(self, cx).is_none();
         }
 
         let tasks = self.tasks(cx);
         // Verify changes nothing, so it is done as soon as every check passes.
-        let finished = self.ended(cx) || self.step == Some(Step::Verify);
+        let finished = self.ended(cx) || self.step() == Some(Step::Verify);
         let is_step_done = finished
             && self.has_current_results(cx)
             && !tasks.is_empty()
@@ -337,7 +338,7 @@ impl ByHand {
 
     /// Whether the step has succeeded or failed on this node. From then on, it is only checked.
     fn ended(&self, cx: &Context) -> bool {
-        let (Some(node), Some(step)) = (self.node(cx), self.step) else { return false };
+        let (Some(node), Some(step)) = (self.node(cx), self.step()) else { return false };
         // A change can take a node through the same step twice. While guided mode waits for this
         // node to do the step, its outcome is from an earlier round.
         let waits = |part: &Part| part.step == step && part.nodes.contains(&node.plan.name);
@@ -346,7 +347,7 @@ impl ByHand {
 
     /// The keys to press once the step is done.
     pub fn continue_hint(&self) -> &'static str {
-        let has_prompted = self.in_shell && self.shell.has_root_prompt.is_some();
+        let has_prompted = self.in_shell() && self.shell.has_root_prompt.is_some();
         if has_prompted && self.shell.terminal.input_state() == InputState::Running {
             return "A command still runs. Ctrl-C ends it.";
         }
@@ -383,13 +384,13 @@ impl ByHand {
         let Some(node) = self.node(cx) else { return Vec::new() };
         let findings = self.watch_state(cx).map(|watch| watch.wrong.as_slice()).unwrap_or_default();
         let findings = findings.iter().filter(|f| f.id != FindingId::StartWaits);
-        let recorded = if self.is_replay { node.overheard.last() } else { None };
+        let recorded = if self.is_replay() { node.overheard.last() } else { None };
         recorded.into_iter().chain(findings).collect()
     }
 
     /// Why quorate's own attempt at this step has failed: on this node, or else on another.
     fn failure(&self, cx: &Context) -> Option<Problem> {
-        let step = self.step?;
+        let step = self.step()?;
         if !cx.run.nodes.iter().any(|node| node.outcome(step) == Some(StepOutcome::Failed)) {
             return None;
         }
@@ -409,7 +410,7 @@ impl ByHand {
     /// The step that `u` undoes: the one shown, or the one before it until the user types a command.
     fn step_to_undo(&self, cx: &Context) -> Option<Step> {
         let can_undo = cx.running() && !cx.run.was_running && cx.run.changes.is_empty();
-        let step = self.step.filter(|step| can_undo && step.has_tasks())?;
+        let step = self.step().filter(|step| can_undo && step.has_tasks())?;
 
         let is_untouched = self.step_state(cx) == Some(StepState::Open) && !self.has_worked_here;
         let previous =
@@ -425,7 +426,7 @@ impl ByHand {
 
     /// Types the commands, for the user to read and to run with Enter.
     fn type_command(&mut self, cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
-        self.in_shell = true;
+        self.keys = KeyOwner::Shell;
         self.shell.terminal.scroll_to_end();
         let Some(node) = self.node.clone() else { return Vec::new() };
         if self.shell.can_answer_sudo() {
@@ -462,7 +463,7 @@ impl ByHand {
         }
         let is_busy =
             |node: &NodeState| node.undoing.is_some() || node.tasks.iter().any(|task| task.running);
-        let is_idle = if self.follows_setup {
+        let is_idle = if self.is_setup() {
             hand_over::is_idle(cx)
         } else {
             cx.is_lab() && self.watch_state(cx).is_some() && !cx.run.nodes.iter().any(is_busy)
@@ -477,10 +478,11 @@ impl ByHand {
     fn leave(&mut self, cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
         lab.shell = None;
         let end_of_recording = self.stop_recording();
-        let Self { return_to: page, step, follows_setup, .. } = std::mem::take(self);
+        let (page, step, was_setup) = (self.return_to, self.step(), self.is_setup());
+        *self = Self::default();
 
         let mut effects = vec![Effect::CloseShells];
-        if follows_setup && cx.running() {
+        if was_setup && cx.running() {
             effects.extend(hand_over::start(cx, HandOver::Rest));
         } else {
             effects.push(Effect::Open(Destination::BackTo { page, step }));
@@ -524,7 +526,7 @@ impl ByHand {
         let label = match self.next_hint(cx, lab) {
             Some(hint) if self.hides_command(cx, lab) => help::label(hint),
             _ if self.shell.terminal.is_full_screen() => "",
-            _ if self.follows_setup && cx.columns() < MIN_WIDTH_FOR_SIDEBAR => "type it",
+            _ if self.is_setup() && cx.columns() < MIN_WIDTH_FOR_SIDEBAR => "type it",
             _ => "type it for me",
         };
         Some(KeyHint::new(&[Command::TypeCommand], label))
@@ -571,7 +573,7 @@ impl ByHand {
     /// The status line about the step on the node called `name`.
     fn step_status(&self, cx: &Context, lab: &LabState, name: &str) -> String {
         if self.done(cx, lab) {
-            let by_user = match (self.node(cx), self.step) {
+            let by_user = match (self.node(cx), self.step()) {
                 (Some(node), Some(step)) if node.by_hand.contains(&step) => " by you",
                 _ => "",
             };
@@ -593,12 +595,12 @@ impl ByHand {
 
     /// The status line of a shell whose step is not being checked.
     fn unwatched_status(&self, cx: &Context, name: &str) -> String {
-        let title = self.step.map_or("", Step::title);
+        let title = self.step().map_or("", Step::title);
         if !self.shell.has_output {
             format!("Opening a shell on {name}.")
         } else if !cx.accepts_commands() {
             format!("Your own shell on {name}. The run has ended.")
-        } else if self.step.is_some_and(|step| !step.has_hands()) {
+        } else if self.step().is_some_and(|step| !step.has_hands()) {
             format!("Your own shell on {name}. {title} only checks; it changes nothing.")
         } else {
             format!("Your own shell on {name}. quorate runs {title} there.")
@@ -615,18 +617,18 @@ impl Page<LabState> for ByHand {
             (false, false) => "enlarge",
         };
         let resize = KeyHint::new(&[Command::Enlarge], resize);
-        if self.in_shell {
+        if self.in_shell() {
             let mut key_hints =
-                Vec::from_iter(self.follows_setup.then(|| menu::machine_hint(cx, "Ctrl-Y ")));
+                Vec::from_iter(self.is_setup().then(|| menu::machine_hint(cx, "Ctrl-Y ")));
             if !self.shell.terminal.is_full_screen() {
                 key_hints.push(KeyHint::new(&[Command::PageUp], "scroll"));
             }
-            let leave = if self.follows_setup { "menu" } else { "leave the shell" };
+            let leave = if self.is_setup() { "menu" } else { "leave the shell" };
             key_hints.push(KeyHint::new(&[Command::Focus], leave));
             return key_hints.into_iter().chain(type_command).chain([resize]).collect();
         }
 
-        let mut key_hints = if self.follows_setup {
+        let mut key_hints = if self.is_setup() {
             menu::key_hints(cx)
         } else {
             let shell = if self.shell.ended.is_some() { "new shell" } else { "shell" };
@@ -650,7 +652,7 @@ impl Page<LabState> for ByHand {
             KeyHint::new(&[Command::Back], "back"),
             KeyHint::new(
                 &[Command::Quit],
-                if cx.running() && !self.follows_setup { "stop" } else { "quit" },
+                if cx.running() && !self.is_setup() { "stop" } else { "quit" },
             ),
         ]);
         key_hints
@@ -663,13 +665,13 @@ impl Page<LabState> for ByHand {
         command: Command,
     ) -> Vec<Effect> {
         match command {
-            Command::Focus if self.in_shell => {
-                self.in_shell = false;
+            Command::Focus if self.in_shell() => {
+                self.keys = KeyOwner::Page;
                 self.focus.reset();
             }
             Command::Focus => return self.enter_shell(cx, lab),
-            Command::Back if self.follows_setup => return self.enter_shell(cx, lab),
-            Command::Member(number) if !self.follows_setup => {
+            Command::Back if self.is_setup() => return self.enter_shell(cx, lab),
+            Command::Member(number) if !self.is_setup() => {
                 return self.switch_repair(cx, lab, usize::from(number).saturating_sub(1));
             }
             Command::Member(number) => {
@@ -679,7 +681,7 @@ impl Page<LabState> for ByHand {
             Command::Guided => return self.start_guided_repair(cx, lab),
             Command::Enlarge => {
                 self.is_enlarged = !self.is_enlarged;
-                self.in_shell |= self.follows_setup && self.shell.ended.is_none();
+                self.return_to_shell();
             }
             Command::RecordShell => return self.toggle_recording(),
             Command::TypeCommand => return self.type_command(cx, lab),
@@ -707,12 +709,12 @@ impl Page<LabState> for ByHand {
     }
 
     fn enter_changes_machines(&self, _: &Context, _: &LabState) -> bool {
-        !self.follows_setup || matches!(self.focus.get(), Some(MenuEntry::HandOver(_)))
+        !self.is_setup() || matches!(self.focus.get(), Some(MenuEntry::HandOver(_)))
     }
 
     fn breadcrumbs(&self, cx: &Context, _: &LabState) -> Vec<(StepStatus, &'static str)> {
         match &self.node {
-            Some(node) if self.follows_setup => self.steps_of(cx, node),
+            Some(node) if self.is_setup() => self.steps_of(cx, node),
             _ => breadcrumbs::for_run(cx),
         }
     }
@@ -720,7 +722,7 @@ impl Page<LabState> for ByHand {
     fn status_line(&self, cx: &Context, lab: &LabState) -> String {
         let name = self.node.as_ref().map(ToString::to_string).unwrap_or_default();
         if let Some(reason) = &self.shell.ended {
-            let keys = if self.follows_setup { "" } else { " Press Enter to go back." };
+            let keys = if self.is_setup() { "" } else { " Press Enter to go back." };
             return format!("The shell on {name} {reason}.{keys}");
         }
         if self.shell.is_silent {
@@ -739,7 +741,7 @@ impl Page<LabState> for ByHand {
         if self.node(cx).is_some_and(|node| node.undoing.is_some()) {
             return format!("Undoing it on {name}. The log shows each change.");
         }
-        match (self.follows_setup, cx.running()) {
+        match (self.is_setup(), cx.running()) {
             (false, _) => self.step_status(cx, lab, &name),
             (true, false) => "The run has ended. Press F2, then Enter, for its result.".to_owned(),
             (true, true) => {
@@ -759,16 +761,16 @@ impl Page<LabState> for ByHand {
     }
 
     fn fills_window(&self, _: &Context, _: &LabState) -> bool {
-        self.follows_setup || self.has_large_shell() || self.step == Some(Step::Verify)
+        self.is_setup() || self.has_large_shell() || self.step() == Some(Step::Verify)
     }
 
     fn commands_step(&self, _: &Context, _: &LabState) -> Option<Step> {
-        self.step
+        self.step()
     }
 
     fn sidebar_title(&self, _: &Context, lab: &LabState) -> String {
         let shell = if repair_shell::tutorial(lab).is_some() { "This exercise" } else { "Shell" };
-        self.step.map_or(shell, Step::title).to_owned()
+        self.step().map_or(shell, Step::title).to_owned()
     }
 
     fn draw_sidebar(
@@ -792,7 +794,7 @@ impl Page<LabState> for ByHand {
 
     fn lesson(&self, _: &Context, lab: &LabState) -> Option<Step> {
         // The lessons of a setup would mislead in a repair. A guided repair has its own.
-        self.step.or_else(|| repair_shell::guided_repair(lab).map(|_| Step::Members))
+        self.step().or_else(|| repair_shell::guided_repair(lab).map(|_| Step::Members))
     }
 }
 

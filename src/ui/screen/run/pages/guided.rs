@@ -36,7 +36,6 @@ use crate::{
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct Guided {
     /// The step shown; `None` for the current one.
     pub step: Option<Step>,
@@ -44,12 +43,19 @@ pub struct Guided {
     /// The user has begun a change by hand, and waits for the engine to report its first part: the
     /// step to do, and on which nodes.
     awaits_part: bool,
-    /// The setup was begun earlier, so the nodes are probed for the first step that is not done.
-    is_resuming: bool,
-    /// The checklist that the user left on an earlier visit opens once the probes have answered.
-    reopens_checklist: bool,
+    visit: Visit,
     /// The screen closes once the run has stopped.
     pub(crate) is_quitting: bool,
+}
+
+/// If the setup was begun earlier, the nodes are probed for the first step that is not done.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Visit {
+    #[default]
+    First,
+    /// The checklist that the user has left opens once the probes have answered.
+    Resuming,
+    Resumed,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -142,7 +148,7 @@ impl Guided {
     /// Whether the probes have yet to tell if the step shown was done on an earlier visit.
     fn is_checking(&self, cx: &Context) -> bool {
         let step = self.step(cx);
-        self.is_resuming
+        self.visit != Visit::First
             && self.step.is_none()
             && step.has_tasks()
             && cx.run.nodes.iter().any(|node| awaits_probe(cx, node, step))
@@ -196,8 +202,8 @@ impl Guided {
             return None;
         }
 
-        if self.reopens_checklist && !self.is_checking(cx) {
-            self.reopens_checklist = false;
+        if self.visit == Visit::Resuming && !self.is_checking(cx) {
+            self.visit = Visit::Resumed;
             let step = self.step(cx);
             if let Some(node) = unfinished_node(cx) {
                 return Some(Effect::Open(Destination::ByHand { node, step }));
@@ -434,8 +440,7 @@ impl Page<Pacing> for Guided {
             self.step = if is_before_setup { pacing.run_until } else { cx.step() };
             pause
         } else if is_setup_begun(cx) {
-            self.is_resuming = true;
-            self.reopens_checklist = true;
+            self.visit = Visit::Resuming;
             let nodes = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
             let probe = Effect::Send(RunCommand::Probe { nodes, step: Step::Certificates });
             vec![follow_student(cx).unwrap_or(probe)]

@@ -16,7 +16,7 @@ use crate::{
         frame::{Context, PageId},
         wizard::{
             Answers, Effect,
-            order::{self as wizard, PAGES, go_to},
+            order::{self, PAGES, go_to},
         },
     },
 };
@@ -82,7 +82,7 @@ impl OlderRows {
 impl Draft {
     /// The current answers; `None` if they are all still the defaults.
     pub fn unless_empty(cx: &Context, answers: &Answers) -> Option<Self> {
-        let done = wizard::page_index(cx.page).unwrap_or_default();
+        let done = order::page_index(cx.page).unwrap_or_default();
         let initial = Answers { etcd: answers.etcd.defaults(), ..Answers::default() };
         let draft = Self::capture(answers, done);
         let empty = Self::capture(&initial, done);
@@ -161,7 +161,7 @@ mod tests {
     use super::*;
     use crate::ui::screen::{
         Model,
-        wizard::{WizardJob, answers::certificates::source},
+        order::{WizardJob, answers::certificates::source},
     };
 
     #[test]

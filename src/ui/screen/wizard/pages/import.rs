@@ -8,7 +8,7 @@ use std::path::PathBuf;
 
 use ratatui::buffer::Buffer;
 
-use self::job::{self as importing, ImportJob, ImportReport};
+use self::job::{ImportJob, ImportReport};
 use crate::{
     app::importing::{FoundCluster, SavedCluster},
     cluster::ClusterName,
@@ -114,7 +114,7 @@ impl Import {
 
     fn open(&mut self, cx: &mut Context, answers: &mut Answers, file: PathBuf) -> Vec<Effect> {
         *self = Self::default();
-        importing::open_cluster(cx, answers, file)
+        job::open_cluster(cx, answers, file)
     }
 
     fn start(&mut self, job: ImportJob) -> Vec<Effect> {

@@ -97,10 +97,10 @@ fn risks_of_last_step(
     theme: &Theme,
     width: usize,
 ) -> Vec<Line<'static>> {
-    let Some(node) = page.node(cx).filter(|_| page.follows_setup && !page.has_worked_here) else {
+    let Some(node) = page.node(cx).filter(|_| page.is_setup() && !page.has_worked_here) else {
         return Vec::new();
     };
-    let last = Step::BOOTSTRAP.into_iter().rfind(|step| Some(*step) < page.step);
+    let last = Step::BOOTSTRAP.into_iter().rfind(|step| Some(*step) < page.step());
     let tasks = node.tasks.iter().filter(|task| task.holds && Some(task.plan.id.step) == last);
 
     let mut lines = Vec::new();
@@ -122,7 +122,7 @@ pub(super) fn on_start(
     width: usize,
     has_room: bool,
 ) -> Vec<Line<'static>> {
-    let Some(state) = page.step_state(cx).filter(|_| page.step == Some(Step::Start)) else {
+    let Some(state) = page.step_state(cx).filter(|_| page.step() == Some(Step::Start)) else {
         return Vec::new();
     };
     let run = &cx.run;
@@ -135,7 +135,7 @@ pub(super) fn on_start(
     {
         lines = wrapped(&note, theme.plain, width);
     }
-    if let Some((number, node)) = page.next_node(cx).filter(|_| !page.is_replay) {
+    if let Some((number, node)) = page.next_node(cx).filter(|_| !page.is_replay()) {
         lines.extend(wrapped(&format!("Next: Ctrl-Y {number} opens {node}."), theme.strong, width));
     }
     lines

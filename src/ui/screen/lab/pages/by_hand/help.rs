@@ -50,10 +50,10 @@ impl ByHand {
         };
 
         let step = task.step;
-        let needs_all_nodes = step == Step::Verify || (step == Step::Start && !self.follows_setup);
+        let needs_all_nodes = step == Step::Verify || (step == Step::Start && !self.is_setup());
         let names = cx.run.nodes.iter().map(|n| n.plan.name.clone());
         let nodes = names.filter(|name| needs_all_nodes || *name == node).collect();
-        let work = if self.follows_setup && needs_all_nodes {
+        let work = if self.is_setup() && needs_all_nodes {
             HandOver::Rest
         } else {
             HandOver::Until { nodes, step }
@@ -63,7 +63,7 @@ impl ByHand {
         }
 
         // The menu would cover the help.
-        self.in_shell |= self.follows_setup && self.shell.ended.is_none();
+        self.return_to_shell();
         self.hint = Some(hint);
         self.hinted_task = Some(task.to_string());
         self.shell.mistake = None;

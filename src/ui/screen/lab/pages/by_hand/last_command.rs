@@ -48,8 +48,8 @@ impl ByHand {
             lacks: self.missing_prerequisite(cx),
         };
 
-        let is_verifying = self.step == Some(Step::Verify) && self.watch_state(cx).is_some();
-        let awaits_proof = (self.follows_setup || is_verifying) && !self.done(cx, lab);
+        let is_verifying = self.step() == Some(Step::Verify) && self.watch_state(cx).is_some();
+        let awaits_proof = (self.is_setup() || is_verifying) && !self.done(cx, lab);
         if awaits_proof && shell.lists_all_members(lines) {
             self.shell.mistake = None;
             return vec![Effect::Send(RunCommand::MembersListed(node.plan.name.clone()))];
@@ -64,7 +64,7 @@ impl ByHand {
 
     fn record_mistake(&self, found: &Diagnosis) -> Effect {
         let mut entries = vec![Entry::overheard(found)];
-        if let (Some(node), Some(step)) = (self.node.clone(), self.step) {
+        if let (Some(node), Some(step)) = (self.node.clone(), self.step()) {
             entries.extend(handout::diagnosed_mistake(&node, step, found).map(Entry::from));
         }
         Effect::Send(RunCommand::Record(entries))
@@ -76,7 +76,7 @@ impl ByHand {
 
     /// Who the shell runs as. That changes with `sudo -i`.
     pub(super) fn user<'a>(&self, cx: &'a Context) -> &'a str {
-        let opens_as_root = !cx.is_lab() || self.step.is_none();
+        let opens_as_root = !cx.is_lab() || self.step().is_none();
         match self.node(cx).map(|node| &node.link) {
             Some(Link::Up { user, .. }) if !self.shell.has_root_prompt.unwrap_or(opens_as_root) => {
                 user
@@ -96,7 +96,7 @@ impl ByHand {
                 Some(format!("{sudo}apt-get update && {}", self.install_command(cx)?))
             }
             Correction::SetAddress => Some(format!("INTERNAL_IP={address}")),
-            Correction::ListMembers if cx.is_lab() && self.step == Some(Step::Verify) => {
+            Correction::ListMembers if cx.is_lab() && self.step() == Some(Step::Verify) => {
                 let files = format!("--cacert={CA} --cert={CERT} --key={KEY}");
                 let endpoint = address.client_url();
                 Some(format!("{sudo}etcdctl {files} --endpoints={endpoint} -w table member list"))

@@ -2,7 +2,7 @@
 
 use ratatui::layout::{Margin, Rect};
 
-use super::{ByHand, view};
+use super::{ByHand, mode::Mode, view};
 use crate::{
     event::Step,
     ui::screen::{
@@ -65,27 +65,27 @@ impl ByHand {
     }
 
     pub(super) fn areas(&self, cx: &Context, lab: &LabState, body: Rect) -> Areas {
-        if self.follows_setup && !self.has_large_shell() {
+        if self.is_setup() && !self.has_large_shell() {
             return self.setup_areas(cx, body);
         }
 
         // With two more columns, each line that a pager leaves behind would wrap afterwards.
-        let keeps_margin = self.follows_setup && !self.is_enlarged && !self.shows_table(body);
+        let keeps_margin = self.is_setup() && !self.is_enlarged && !self.shows_table(body);
         let body = body.inner(Margin::new(keeps_margin.into(), 0));
-        let rows = if self.lacks_checklist {
+        let rows = if self.mode == Mode::ShellOnly {
             0
         } else if self.has_large_shell() {
             let lines =
                 view::next_task(self, cx, lab, &Theme::new(false), Panel::inner(body).width.into());
             (cells(lines.len()).max(1) + FRAME_ROWS).min(body.height * 2 / 5)
-        } else if self.step.is_some() {
+        } else if self.step().is_some() {
             CHECKLIST_ROWS
         } else if body.height < BODY_ROWS {
             body.height.div_ceil(2)
         } else {
             EXERCISE_ROWS + (body.height - BODY_ROWS) / 3
         };
-        let is_tight = self.has_large_shell() || self.step.is_none() || body.height < BODY_ROWS;
+        let is_tight = self.has_large_shell() || self.step().is_none() || body.height < BODY_ROWS;
         let (checklist, shell) = split_top(body, rows);
         Areas { panels: Rect::ZERO, checklist, shell, is_joined: rows > 0 && is_tight }
     }
@@ -110,7 +110,7 @@ impl ByHand {
 
     /// The member table needs every column of a wide window. A narrow one cuts it anyway.
     fn shows_table(&self, body: Rect) -> bool {
-        self.step == Some(Step::Verify) && body.width >= MIN_WIDTH_FOR_SIDEBAR
+        self.step() == Some(Step::Verify) && body.width >= MIN_WIDTH_FOR_SIDEBAR
     }
 
     fn window_areas(&self, cx: &Context, lab: &LabState) -> Areas {
@@ -119,7 +119,7 @@ impl ByHand {
         self.areas(
             cx,
             lab,
-            if self.follows_setup { parts.body.union(parts.status_line) } else { parts.body },
+            if self.is_setup() { parts.body.union(parts.status_line) } else { parts.body },
         )
     }
 

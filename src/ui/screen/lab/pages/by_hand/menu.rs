@@ -2,7 +2,7 @@
 
 use ratatui::{buffer::Buffer, layout::Rect};
 
-use super::{ByHand, help};
+use super::{ByHand, help, mode::KeyOwner};
 use crate::{
     event::{Hint, Step, words::capitalize},
     ui::screen::{
@@ -38,7 +38,7 @@ pub(crate) enum MenuEntry {
 
 impl ByHand {
     pub(super) fn has_menu(&self) -> bool {
-        self.follows_setup && !self.in_shell && !self.is_replay
+        self.is_setup() && self.keys == KeyOwner::Page
     }
 
     /// No entry moves while the menu is open: users count their key presses. The answers to a
@@ -93,7 +93,7 @@ impl ByHand {
 
     /// The work that quorate can take over, with its labels.
     fn offers(&self, cx: &Context) -> Vec<(HandOver, String)> {
-        let (Some(node), Some(step)) = (&self.node, self.step) else { return Vec::new() };
+        let (Some(node), Some(step)) = (&self.node, self.step()) else { return Vec::new() };
 
         let here = |step| HandOver::Until { nodes: vec![node.clone()], step };
 
@@ -172,7 +172,7 @@ impl Form<LabState> for ByHand {
     }
 
     fn activate(&mut self, cx: &mut Context, lab: &mut LabState, entry: &MenuEntry) -> Vec<Effect> {
-        self.in_shell = self.shell.ended.is_none();
+        self.keys = if self.shell.ended.is_none() { KeyOwner::Shell } else { KeyOwner::Page };
         self.focus.reset();
         self.menu.clear();
         match entry {

@@ -122,7 +122,7 @@ impl ByHand {
 
     fn capture(&self, lab: &LabState) -> Option<Detail> {
         let exercise = lab.shell.as_ref().map(|shell| ShellPurpose::Exercise(shell.progress()));
-        let purpose = self.step.map(|step| ShellPurpose::Step { step }).or(exercise);
+        let purpose = self.step().map(|step| ShellPurpose::Step { step }).or(exercise);
         Some(Detail::ShellScreen {
             node: self.node.clone()?,
             rows: self.shell.terminal.redacted_rows(&self.shell.sudo_password),
@@ -132,7 +132,7 @@ impl ByHand {
     }
 
     pub(crate) fn lacks_recording(&self, cx: &Context) -> bool {
-        self.is_replay && !self.shell.has_output && cx.run.shell_purpose.is_none()
+        self.is_replay() && !self.shell.has_output && cx.run.shell_purpose.is_none()
     }
 
     /// Shows recorded rows in a replay. If the window is too small for all of them, the top rows
@@ -143,7 +143,7 @@ impl ByHand {
             let (height, width) = self.shell_size(cx, lab);
             self.shell.terminal.resize(height, width);
             // A replay always has a status line, whose row a live setup gives to the shell.
-            let height = usize::from(height) - usize::from(self.follows_setup);
+            let height = usize::from(height) - usize::from(self.is_setup());
             return self.shell.on_output(fit_editor(rows, height, width.into()).as_bytes());
         }
 

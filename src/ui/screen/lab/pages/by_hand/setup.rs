@@ -1,6 +1,6 @@
 //! A setup by hand. Each node keeps its shell, and the checklist follows the selected node.
 
-use super::{ByHand, record};
+use super::{ByHand, mode::Mode, record};
 use crate::{
     cluster::MemberName,
     event::Step,
@@ -22,12 +22,12 @@ impl ByHand {
         node: MemberName,
         step: Step,
     ) -> Vec<Effect> {
-        if !self.follows_setup {
-            *self = Self { follows_setup: true, ..Self::default() };
+        if !self.is_setup() {
+            *self = Self::default();
         }
         self.return_to = std::mem::replace(&mut cx.page, PageId::ByHand);
         cx.overlay = None;
-        self.step = Some(step);
+        self.mode = Mode::Setup(step);
         self.mark_as_read(cx, lab);
         self.switch_to(cx, lab, node)
     }
@@ -60,8 +60,8 @@ impl ByHand {
 
     /// Moves on once the selected node has reached another step.
     pub(super) fn follow_step(&mut self, cx: &mut Context, lab: &mut LabState) -> Option<Effect> {
-        let node = self.node.clone().filter(|_| self.follows_setup && cx.running())?;
-        if self.step == Some(cx.run.current_step(&node)) {
+        let node = self.node.clone().filter(|_| self.is_setup() && cx.running())?;
+        if self.step() == Some(cx.run.current_step(&node)) {
             return None;
         }
         if self.has_worked_here {
@@ -76,7 +76,7 @@ impl ByHand {
 
     fn show_current_step(&mut self, cx: &Context, node: &MemberName) -> Effect {
         let step = cx.run.current_step(node);
-        self.step = Some(step);
+        self.mode = Mode::Setup(step);
         self.hint = None;
         self.has_worked_here = false;
         record(Detail::ChecklistOpened {
@@ -88,21 +88,21 @@ impl ByHand {
 
     /// The state of the selected node's step; `None` outside a setup by hand.
     pub(super) fn step_state(&self, cx: &Context) -> Option<StepState> {
-        let node = self.node.as_ref().filter(|_| self.follows_setup)?;
-        Some(cx.run.step_state(node, self.step?))
+        let node = self.node.as_ref().filter(|_| self.is_setup())?;
+        Some(cx.run.step_state(node, self.step()?))
     }
 
     /// The selected node's step in a setup, unless it is done or quorate runs it.
     pub(crate) fn open_step(&self, cx: &Context) -> Option<Step> {
         let is_open = matches!(self.step_state(cx)?, StepState::Open | StepState::WaitsForQuorum);
-        self.step.filter(|_| is_open)
+        self.step().filter(|_| is_open)
     }
 
     /// The node to continue on, with its number, once nothing is left to type on this one.
     pub(super) fn next_node<'a>(&self, cx: &'a Context) -> Option<(usize, &'a MemberName)> {
         let has_started =
             matches!(self.step_state(cx)?, StepState::Done | StepState::WaitsForQuorum);
-        if self.step != Some(Step::Start) || !has_started {
+        if self.step() != Some(Step::Start) || !has_started {
             return None;
         }
 
@@ -120,7 +120,7 @@ impl ByHand {
             _ if step == Step::Preflight => StepStatus::Done,
             StepState::Failed => StepStatus::Failed,
             StepState::Done => StepStatus::Done,
-            _ if self.step == Some(step) => StepStatus::Current,
+            _ if self.step() == Some(step) => StepStatus::Current,
             _ => StepStatus::Pending,
         };
         Step::BOOTSTRAP.into_iter().map(|step| (status(step), step.title())).collect()

@@ -8,6 +8,7 @@ use super::{
     ByHand, Emulator,
     emulator::InputState,
     encoding::{encode_key, encode_paste, split_here_document},
+    mode::KeyOwner,
     recording::SudoPassword,
 };
 use crate::{
@@ -59,12 +60,12 @@ impl ByHand {
     /// Starts a new shell on the selected node.
     pub(super) fn start_shell(&mut self, cx: &Context, lab: &LabState) -> Vec<Effect> {
         self.shell = Shell::default();
-        self.in_shell = true;
+        self.keys = KeyOwner::Shell;
         let (rows, columns) = self.shell_size(cx, lab);
         self.shell.terminal.resize(rows, columns);
 
         // Exercises, repairs and an operator's scripts are written for root.
-        let is_lab_setup = cx.is_lab() && self.step.is_some() && cx.run.changes.is_empty();
+        let is_lab_setup = cx.is_lab() && self.step().is_some() && cx.run.changes.is_empty();
         let account = if is_lab_setup { ShellAccount::LoginUser } else { ShellAccount::Root };
         let Some(node) = self.node.clone() else { return Vec::new() };
         vec![Effect::OpenShell { node, account, rows, columns }]
@@ -72,7 +73,7 @@ impl ByHand {
 
     /// Gives the shell the keys, and replaces one that has ended.
     pub(super) fn enter_shell(&mut self, cx: &Context, lab: &LabState) -> Vec<Effect> {
-        self.in_shell = true;
+        self.keys = KeyOwner::Shell;
         if self.shell.ended.is_some() { self.start_shell(cx, lab) } else { Vec::new() }
     }
 
@@ -146,7 +147,7 @@ impl ByHand {
     pub(super) fn lacks_connection(&self, cx: &Context, node: &MemberName) -> bool {
         let is_selected = self.node.as_ref() == Some(node);
         let shell = if is_selected { Some(&self.shell) } else { self.other_shells.get(node) };
-        match shell.filter(|shell| shell.has_output && shell.ended.is_none() && !self.is_replay) {
+        match shell.filter(|shell| shell.has_output && shell.ended.is_none() && !self.is_replay()) {
             Some(shell) => shell.is_silent,
             None => cx
                 .run
@@ -181,7 +182,7 @@ impl ByHand {
 
         // The end of a silent connection is the first sign of life, but the node is not back.
         cx.notice.take_if(|_| failure.is_some());
-        self.in_shell = false;
+        self.keys = KeyOwner::Page;
         self.is_after_prefix = false;
         self.focus.reset();
         self.menu.clear();
@@ -206,7 +207,7 @@ impl ByHand {
             return self.leave(cx, lab);
         }
 
-        self.in_shell = true;
+        self.keys = KeyOwner::Shell;
         let terminal = &self.shell.terminal;
         match key.code {
             KeyCode::PageUp if !terminal.is_full_screen() => self.scroll(Command::PageUp),

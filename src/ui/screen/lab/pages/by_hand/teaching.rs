@@ -12,10 +12,7 @@ use crate::{
     ui::screen::{
         frame::Context,
         kit::{text, theme::Theme},
-        lab::{
-            LabState,
-            predictions::{self, view as prediction},
-        },
+        lab::{LabState, predictions},
         run::widgets::lesson,
     },
 };
@@ -32,7 +29,7 @@ pub(super) struct ReadTexts {
 
 impl ByHand {
     pub(super) fn open_question<'a>(&self, cx: &'a Context) -> Option<&'a AskedQuestion> {
-        predictions::open_about(cx, self.step.filter(|_| self.follows_setup)?)
+        predictions::open_about(cx, self.step().filter(|_| self.is_setup())?)
     }
 
     /// A correction needs the room. Only a question cannot wait for it.
@@ -43,11 +40,11 @@ impl ByHand {
     /// A lesson would give the answer to its question away, so it waits for that.
     fn unread_lesson(&self, cx: &Context, lab: &LabState) -> Option<Step> {
         let step = self
-            .step
+            .step()
             .filter(|step| !self.read.lessons.contains(step) && !self.is_correcting(cx))?;
         let is_known = lab.earlier.finished.iter().any(|(_, done)| *done == step);
         let has_room = self.unread_result(cx).is_none() || !self.lesson_covers_shell(cx, lab);
-        (has_room && !is_known && !self.is_replay && !predictions::awaits_answer(cx, lab, step))
+        (has_room && !is_known && !self.is_replay() && !predictions::awaits_answer(cx, lab, step))
             .then_some(step)
     }
 
@@ -61,7 +58,7 @@ impl ByHand {
             .filter(|last| last.predicted.is_some())?;
         let step = last.question.step;
         // A log has no keys, so a replay shows the result until a second node has done the step.
-        let is_unread = if self.is_replay {
+        let is_unread = if self.is_replay() {
             cx.run.is_followed && cx.run.nodes.iter().filter(|node| node.is_past(step)).count() == 1
         } else {
             !self.read.results.contains(&step)
@@ -88,13 +85,13 @@ pub(super) fn paragraphs(
     height: usize,
 ) -> Vec<Vec<Line<'static>>> {
     let mut paragraphs = Vec::new();
-    if !page.follows_setup {
+    if !page.is_setup() {
         return paragraphs;
     }
 
     if let Some(result) = page.unread_result(cx) {
         let question = wrapped(&result.question.text, theme.dim, width);
-        let verdict = prediction::result_lines(cx, result, theme, width);
+        let verdict = predictions::view::result_lines(cx, result, theme, width);
         let has_room = question.len() + verdict.len() <= height;
         paragraphs.push(if has_room { [question, verdict].concat() } else { verdict });
     }

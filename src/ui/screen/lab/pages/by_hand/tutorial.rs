@@ -31,7 +31,7 @@ pub(super) fn draw(
     buf: &mut Buffer,
 ) {
     if exercise.is_exam() {
-        let panel = Panel::new(&exercise.title).subtitle("exam").active(!page.in_shell);
+        let panel = Panel::new(&exercise.title).subtitle("exam").active(!page.in_shell());
         let mut writer = panel.draw(theme, area, buf);
         writer.lines(task(exercise, cx, lab, theme, writer.width()));
         return writer.overflow_hint(theme.muted("… F2, then w: more"));
@@ -44,7 +44,7 @@ pub(super) fn draw(
         None if page.done(cx, lab) => "done".to_owned(),
         None => "checking".to_owned(),
     };
-    let panel = Panel::new(&exercise.title).subtitle(progress).active(!page.in_shell);
+    let panel = Panel::new(&exercise.title).subtitle(progress).active(!page.in_shell());
     let mut writer = panel.draw(theme, area, buf);
 
     let mut advice = advice(exercise, cx, lab, theme, writer.width());

@@ -8,7 +8,8 @@ use ratatui::{
 };
 
 use super::{
-    ByHand, advice, checklist, layout::Areas, menu, progress, repair, teaching, terminal, tutorial,
+    ByHand, advice, checklist, layout::Areas, menu, mode::Mode, progress, repair, teaching,
+    terminal, tutorial,
 };
 use crate::{
     event::{Finding, Step, state::TaskState},
@@ -47,7 +48,7 @@ pub(crate) fn draw(
     buf: &mut Buffer,
 ) {
     let mut areas = page.areas(cx, lab, body(page, cx, lab, parts));
-    if let (true, Some(node), Some(step)) = (page.follows_setup, &page.node, page.step) {
+    if let (Mode::Setup(step), Some(node)) = (page.mode, &page.node) {
         if areas.panels.is_empty() {
             progress::draw_tabs(page, cx, node, theme, parts.breadcrumbs, buf);
         } else {
@@ -63,7 +64,7 @@ pub(crate) fn draw(
 
     let lines = if page.has_large_shell() {
         Some(next_task(page, cx, lab, theme, Panel::inner(areas.checklist).width.into()))
-    } else if let Some(step) = page.step {
+    } else if let Some(step) = page.step() {
         let limit = if page.shell.terminal.is_scrolled() { 0 } else { u16::MAX };
         // Only the current task and the texts about it can take rows from the shell's half.
         let rows = (areas.checklist.height + areas.shell.height)
@@ -88,7 +89,7 @@ pub(crate) fn draw(
 /// A setup by hand takes the row of the status line, while that is empty.
 fn body(page: &ByHand, cx: &Context, lab: &LabState, parts: &Parts) -> Rect {
     let is_covered = cx.notice.is_some() || cx.dialog_count > 0 || cx.overlay.is_some();
-    let has_status = is_covered || page.is_replay || !page.status_line(cx, lab).is_empty();
+    let has_status = is_covered || page.is_replay() || !page.status_line(cx, lab).is_empty();
     Rect { height: parts.body.height + u16::from(!has_status), ..parts.body }
 }
 
@@ -108,10 +109,10 @@ fn draw_checklist(
             return tutorial::draw(page, exercise, cx, lab, theme, area, buf);
         }
         Some(exercise) => exercise.title.as_str(),
-        None => page.step.map_or("Repair", |step| title(cx, step)),
+        None => page.step().map_or("Repair", |step| title(cx, step)),
     };
 
-    let panel = Panel::new(title).active(!page.in_shell && !page.follows_setup);
+    let panel = Panel::new(title).active(!page.in_shell() && !page.is_setup());
     let mut writer = panel.draw(theme, area, buf);
     match lines {
         Some(lines) => writer.lines(lines),
@@ -134,9 +135,9 @@ fn draw_shell(page: &ByHand, cx: &Context, theme: &Theme, areas: Areas, buf: &mu
     let panel = Panel::new(format!("{}@{node}", page.user(cx)))
         .subtitle(if page.recording.is_some() { "recording" } else { "" })
         .summary(hint)
-        .active(page.in_shell)
+        .active(page.in_shell())
         .joined(areas.is_joined);
-    if !page.in_shell {
+    if !page.in_shell() {
         cx.add_target(areas.shell, Target::Key(Command::Focus));
     }
 
@@ -148,7 +149,7 @@ fn draw_shell(page: &ByHand, cx: &Context, theme: &Theme, areas: Areas, buf: &mu
     if !shell.has_output && shell.ended.is_none() {
         return writer.paragraph(if page.lacks_recording(cx) { NOT_RECORDED } else { "…" });
     }
-    let has_cursor = page.in_shell && !shell.terminal.is_scrolled();
+    let has_cursor = page.in_shell() && !shell.terminal.is_scrolled();
     terminal::draw(shell.terminal.screen(), has_cursor, theme, &mut writer);
 }
 
@@ -181,7 +182,7 @@ fn step_lines(
     let (width, height) = (usize::from(room.width), usize::from(room.height));
     let gap = Vec::from_iter(areas.is_side_by_side().then(Line::default));
 
-    let note = if page.follows_setup { Vec::new() } else { step_note(cx, step) };
+    let note = if page.is_setup() { Vec::new() } else { step_note(cx, step) };
     let mut advice = advice::lines(page, cx, lab, theme, &note, width);
     if advice.is_empty() {
         advice = advice::on_start(page, cx, theme, width, areas.is_side_by_side());
@@ -217,7 +218,7 @@ pub(super) fn next_task(
             vec![theme.muted("F2, then w, shows the task.").into()]
         }
         Some(exercise) => tutorial::advice(exercise, cx, lab, theme, width),
-        None if page.step.is_none() => repair::next_task(page, cx, lab, theme, width),
+        None if page.step().is_none() => repair::next_task(page, cx, lab, theme, width),
         None => {
             let is_editing = page.shell.terminal.is_full_screen();
             let mut lines = checklist::next_task(page, cx, lab, theme, width);
@@ -254,8 +255,8 @@ pub(super) fn draw_sidebar(
     draw_sidebar_problems(page, cx, lab, theme, writer);
 
     let plain = Style::new();
-    if let Some(step) = page.step {
-        if page.follows_setup {
+    if let Some(step) = page.step() {
+        if page.is_setup() {
             prose::write(writer, theme, &step_note(cx, step));
             writer.blank();
         }
@@ -281,7 +282,7 @@ fn draw_sidebar_problems(
     writer: &mut RowWriter<'_>,
 ) {
     // A repair's checklist has no room for the last command's mistake.
-    let is_repair = page.step.is_none();
+    let is_repair = page.step().is_none();
     let last = if is_repair { page.shell_diagnosis(cx).map(|found| found.finding()) } else { None };
     // The checklist explains the first mistake, and the others wait for their turn.
     let is_explained = checklist::first_mistake(page, cx).is_some();

@@ -23,7 +23,7 @@ use crate::{
             text::{self, cells},
             theme::Theme,
         },
-        wizard::{Answers, order as wizard},
+        wizard::{Answers, order},
     },
 };
 
@@ -212,7 +212,7 @@ fn draft_spans(page: &Welcome, title: &str, style: Style, theme: &Theme) -> Vec<
     let Some(draft) = &page.unfinished else { return Vec::new() };
     // The wizard's last page appears only if a node has a firewall, so it does not count until the
     // user has reached it.
-    let pages = wizard::PAGES.len() - usize::from(draft.done < wizard::PAGES.len() - 1);
+    let pages = order::PAGES.len() - usize::from(draft.done < order::PAGES.len() - 1);
     let message = format!("{} of {pages} pages answered", draft.done.min(pages));
     let title = format!("{title} ");
     let pad = " ".repeat(22_usize.saturating_sub(text::width(&title)));
