@@ -21,7 +21,10 @@ use quorate::{
         },
     },
     ui::{
-        screen::{Context, Job, JobError, JobProgress, JobResult, MenuItem, Model, PageId},
+        screen::{
+            Context, Job, JobError, JobProgress, JobResult, Model, PageId,
+            wizard::{Outcome, WizardJob, WizardResult},
+        },
         terminal,
     },
 };
@@ -95,46 +98,54 @@ impl terminal::Services for FakeServices {
         cancel: &Cancel,
         progress: &mut dyn FnMut(JobProgress),
     ) -> Option<JobResult> {
-        Some(match job {
-            Job::Scan { .. } => {
-                JobResult::HostChecked(practice::check(&practice::Options::default()))
-            }
-            Job::TryLogin(request) => {
-                terminal::try_login(&FakeConnector, &request, cancel, progress)?
-            }
-            Job::ReadFolder(request) => {
-                let result = Err(JobError::new(format!("No folder {}.", request.folder)));
-                JobResult::FolderRead { request, result }
-            }
+        let job = match job {
+            Job::Wizard(job) => job,
             Job::CompletePath { prefix } => {
-                JobResult::PathCompleted { prefix, completion: Completion::default() }
-            }
-            Job::WriteCsrs { folder, .. } => JobResult::CsrsWritten(Ok(folder.into())),
-            Job::Save { answers, .. } => {
-                *self.0.lock().unwrap_or_else(PoisonError::into_inner) =
-                    file::write(&answers.cluster);
-                JobResult::Saved(Ok(answers.folder.into()))
+                return Some(JobResult::PathCompleted {
+                    prefix,
+                    completion: Completion::default(),
+                });
             }
             _ => return None,
-        })
+        };
+        Some(JobResult::Wizard(match job {
+            WizardJob::Scan { .. } => {
+                WizardResult::HostChecked(practice::check(&practice::Options::default()))
+            }
+            WizardJob::TryLogin(request) => {
+                return terminal::try_login(&FakeConnector, &request, cancel, progress);
+            }
+            WizardJob::ReadFolder(request) => {
+                let result = Err(JobError::new(format!("No folder {}.", request.folder)));
+                WizardResult::FolderRead { request, result }
+            }
+            WizardJob::WriteCsrs { folder, .. } => WizardResult::CsrsWritten(Ok(folder.into())),
+            WizardJob::Save { answers, .. } => {
+                *self.0.lock().unwrap_or_else(PoisonError::into_inner) =
+                    file::write(&answers.cluster);
+                WizardResult::Saved(Ok(answers.folder.into()))
+            }
+            _ => return None,
+        }))
     }
 }
 
 fn main() -> io::Result<()> {
     let (_prompter, questions) = terminal::prompter();
     let appearance = terminal::detect_appearance(|name| std::env::var(name).ok());
-    let model = Model::from(Context { page: PageId::Welcome, appearance, ..Context::default() });
+    let mut model =
+        Model::from(Context { page: PageId::Welcome, appearance, ..Context::default() });
     let services = Arc::new(FakeServices::default());
     let backend = terminal::WizardBackend {
         questions,
         prompts_enabled: Arc::default(),
         services: Arc::clone(&services) as Arc<_>,
     };
-    let (exit, mut model) = terminal::wizard(&mut terminal::Session::default(), model, backend)?;
+    let outcome = terminal::wizard(&mut terminal::Session::default(), &mut model, backend)?;
     let text = services.0.lock().unwrap_or_else(PoisonError::into_inner);
-    let output = match model.menu_choice.take() {
-        Some(MenuItem::NewCluster(_)) => text.clone(),
-        other => format!("{exit:?} {other:?}\n"),
+    let output = match outcome {
+        Ok(Outcome::NewCluster(_)) => text.clone(),
+        other => format!("{other:?}\n"),
     };
     io::stdout().write_all(output.as_bytes())
 }

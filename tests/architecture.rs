@@ -215,12 +215,6 @@ fn paths_after(code: &str, prefix: &str) -> BTreeSet<String> {
     paths
 }
 
-/// The first name of each path that follows `prefix`.
-fn names_after(code: &str, prefix: &str) -> BTreeSet<String> {
-    let paths = paths_after(code, prefix);
-    paths.iter().map(|path| path.split("::").next().unwrap().to_owned()).collect()
-}
-
 #[test]
 fn a_use_tree_is_read_to_its_leaves() {
     let code = "use crate::{a::{b, c::D},\n    e,\n};\nfn f() -> crate::g::H { crate::i() }";
@@ -242,13 +236,12 @@ fn the_tree_in_the_architecture_shows_all_of_src() {
 
 #[test]
 fn no_module_uses_a_higher_layer_or_more_than_its_row_allows() {
-    let (map, layers, modules) = (text("ARCHITECTURE.md"), layers(), modules());
+    let (map, layers, modules) = (text("docs/development/layers.md"), layers(), modules());
     let short_name = |path: &str| path.rsplit("::").next().unwrap().to_owned();
     let layer = |path: &str| layers.iter().position(|name| path.split("::").next() == Some(name));
-    let table = map.split("\n## Layers\n").nth(1).unwrap().split("\n## ").next().unwrap();
     let mut rows = BTreeMap::new();
     let mut previous_layer = None;
-    for line in table.lines().filter(|line| line.starts_with("| `")) {
+    for line in map.lines().filter(|line| line.starts_with("| `")) {
         let cells: Vec<_> = line.split('|').map(str::trim).collect();
         let module = cells[1].trim_matches('`');
         assert!(modules.iter().any(|(path, _)| path == module), "src has no module {module}");
@@ -356,39 +349,109 @@ fn only_the_platform_module_uses_what_macos_lacks() {
     assert!(used.is_empty(), "move these into `platform`, unless macOS has them: {used:?}");
 }
 
-/// A page opens another one by returning an effect, and knows only what all pages share.
+/// The folders of the screen, in the order of their tree in ARCHITECTURE.md.
+fn screen_folders() -> Vec<String> {
+    let map = text("ARCHITECTURE.md");
+    let tree = map.split("```text\nsrc/ui/screen/\n").nth(1).unwrap().split("```").next().unwrap();
+    let names = tree.lines().filter_map(|line| line.split_whitespace().next()?.strip_suffix('/'));
+    names.map(str::to_owned).collect()
+}
+
+/// Every path that the file at `path` names, from the crate root.
+fn used_paths(path: &str, code: &str) -> BTreeSet<String> {
+    let lines = code.lines().filter(|line| !line.trim_start().starts_with("//"));
+    let mut code = lines.collect::<Vec<_>>().join("\n");
+    let module: Vec<_> = path.trim_end_matches(".rs").split('/').skip(1).collect();
+
+    for levels in (1..module.len()).rev() {
+        let parent = module[..module.len() - levels].join("::");
+        code = code.replace(&"super::".repeat(levels), &format!("crate::{parent}::"));
+    }
+    paths_after(&code, "crate::")
+}
+
+/// Each file of a folder of the screen, with the paths that it names.
+fn screen_files(folder: &str) -> Vec<(String, BTreeSet<String>)> {
+    let first = format!("src/ui/screen/{folder}.rs");
+    let mut files = product_files(&root().join("src/ui/screen").join(folder));
+    files.push((first.clone(), text(&first)));
+    files.into_iter().map(|(path, code)| (path.clone(), used_paths(&path, &code))).collect()
+}
+
 #[test]
-fn no_page_knows_another() {
-    let folder = root().join("src/ui/screen/pages");
-    let names = module_names(&folder);
-    assert!(names.len() > 10);
-    for name in &names {
-        let code = code(&folder.join(name).with_extension("rs"), &folder.join(name));
-        let all: BTreeSet<_> =
-            ["super::", "pages::"].iter().flat_map(|after| names_after(&code, after)).collect();
-        let others: Vec<_> = all.intersection(&names).filter(|other| *other != name).collect();
-        assert!(others.is_empty(), "{name} uses {others:?}");
+fn a_path_through_super_is_read_from_the_crate_root() {
+    let used =
+        used_paths("src/a/b/c.rs", "use super::d;\nuse super::super::{e::F};\n// super::g\n");
+    assert_eq!(Vec::from_iter(used), ["a::b::d", "a::e::F"]);
+}
+
+/// Only `model`, `update` and `view` know all folders, and no folder knows those three.
+#[test]
+fn a_folder_of_the_screen_uses_only_those_above_it() {
+    let folders = screen_folders();
+    let mut all = BTreeSet::from(["model", "update", "view"].map(str::to_owned));
+    all.extend(folders.iter().cloned());
+    assert_eq!(all, module_names(&root().join("src/ui/screen")));
+
+    let mut checked = 0;
+    for (index, folder) in folders.iter().enumerate() {
+        // The wizard and the pages of a running cluster are never on the same path.
+        let is_allowed = |used: &str| {
+            folders[..=index].iter().any(|above| above == used)
+                && (folder.as_str(), used) != ("cluster", "wizard")
+        };
+        for (file, paths) in screen_files(folder) {
+            for path in paths.iter().filter_map(|path| path.strip_prefix("ui::screen::")) {
+                assert!(is_allowed(path.split("::").next().unwrap()), "{file} uses {path}");
+                checked += 1;
+            }
+        }
+    }
+    assert!(checked > 1000, "only {checked} paths were found");
+}
+
+#[test]
+fn the_screens_kit_names_no_type_of_a_cluster() {
+    let files = screen_files("kit");
+    assert!(files.len() > 10);
+    for (file, paths) in files {
+        let is_generic = |path: &String| {
+            let is_type = path.contains(char::is_uppercase);
+            path.starts_with("base::")
+                || path.starts_with("ui::screen::kit::")
+                || (path.starts_with("cluster::") && !is_type)
+        };
+        let others: Vec<_> = paths.iter().filter(|path| !is_generic(path)).collect();
+        assert!(others.is_empty(), "{file} uses {others:?}");
     }
 }
 
-/// Shared code reaches the current page through the trait `Page`, so a page can be read alone.
 #[test]
-fn only_the_screens_model_update_and_view_know_a_page() {
-    let pages = module_names(&root().join("src/ui/screen/pages"));
-    let (mut shared, mut page_uses) = (0, 0);
-    for (path, code) in product_files(&root().join("src/ui/screen")) {
-        let part = path.trim_start_matches("src/ui/screen/").split(['/', '.']).next().unwrap();
-        let mut used = names_after(&code, "pages::");
-        used.extend(names_after(&code, ".pages."));
-        used.retain(|name| pages.contains(name));
-        if matches!(part, "pages" | "model" | "update" | "view") {
-            page_uses += used.len();
-        } else {
-            assert!(used.is_empty(), "{path} is shared, but uses {used:?}");
-            shared += 1;
-        }
+fn the_screens_context_has_at_most_twenty_fields() {
+    let code = text("src/ui/screen/frame/context.rs");
+    let fields = code.split("pub struct Context {").nth(1).unwrap().split("\n}").next().unwrap();
+    let count = fields.lines().filter(|line| !line.contains("//") && line.ends_with(',')).count();
+    assert!((10..=20).contains(&count), "{count} fields; a folder can own its state");
+}
+
+/// A page opens another one by returning an effect, and knows only what its folder shares.
+#[test]
+fn no_page_knows_another() {
+    let page_of = |path: &str| {
+        let (folder, rest) = path.split_once("ui::screen::")?.1.split_once("::pages::")?;
+        Some(format!("{folder}::{}", rest.split("::").next()?))
+    };
+    let mut pages = BTreeSet::new();
+    for (file, paths) in screen_folders().iter().flat_map(|folder| screen_files(folder)) {
+        let Some(page) = page_of(&file.trim_end_matches(".rs").replace('/', "::")) else {
+            continue;
+        };
+        let others: Vec<_> =
+            paths.iter().filter_map(|path| page_of(path)).filter(|used| *used != page).collect();
+        assert!(others.is_empty(), "{file} uses {others:?}");
+        pages.insert(page);
     }
-    assert!(shared > 50 && page_uses > 10, "{shared} {page_uses}");
+    assert!(pages.len() > 20, "only {pages:?} were found");
 }
 
 /// The statements in `code` that remove elements from what its names show to be a list of findings.

@@ -11,7 +11,7 @@ pub mod lab;
 pub mod model;
 pub mod replay;
 pub mod run;
-pub mod update;
+mod update;
 mod view;
 pub mod wizard;
 
@@ -27,7 +27,7 @@ pub use self::{
         key_hints::key_hints,
         status_line::status_line,
     },
-    update::{follow_replay, msg::Msg, update},
+    update::{follow_replay, msg::Msg, open_replay, update},
     view::{exit_summary, view},
 };
 pub use crate::runtime::engine::{DrillStep, RunCommand};

@@ -91,7 +91,7 @@ fn a_gifs_changes_add_up_to_the_png_of_its_end() {
 
 #[test]
 fn the_font_has_every_symbol_of_the_screen() {
-    let folders = ["src/ui/screen/widgets", "src/ui/screen/pages", "assets", "tests/snapshots"];
+    let folders = ["src/ui/screen", "assets", "tests/snapshots"];
     let entries = folders.into_iter().flat_map(|folder| walkdir::WalkDir::new(root().join(folder)));
     let entries = entries.map(|entry| entry.expect("an entry"));
     // The snapshots of this program are not screens.

@@ -26,10 +26,10 @@ pub(super) fn run(
 ) -> BackupReport {
     let mut forward = |update| match update {
         Update::Transferred { bytes, total } => {
-            progress(JobProgress::Cluster(ClusterProgress::Transfer { bytes, total }))
+            progress(JobProgress::Cluster(ClusterProgress::Transfer { bytes, total }));
         }
         Update::Notice(sentence) => {
-            progress(JobProgress::Cluster(ClusterProgress::TransferNotice(sentence)))
+            progress(JobProgress::Cluster(ClusterProgress::TransferNotice(sentence)));
         }
     };
     try_run(loaded, ssh, job, &mut forward)

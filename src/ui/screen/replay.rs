@@ -7,19 +7,16 @@ pub mod wizard;
 use std::time::Duration;
 
 use crate::{
-    base::units::TimeStyle,
     logic::{record::Record, run_view::RunView},
     runtime::history::{chapters::Chapter, timeline::Timeline},
     ui::screen::{
-        frame::{Exit, RunMode},
+        frame::Context,
         kit::{key_hint::KeyHint, keymap::Command},
-        model::{Effect, Model},
-        update::{follow_replay, nested_replay as nested},
     },
 };
 
 /// How far Left and Right seek.
-const SEEK_STEP_MS: u64 = 5000;
+pub(crate) const SEEK_STEP_MS: u64 = 5000;
 /// Within this time of a chapter's start, Page Up jumps to the previous chapter.
 const CHAPTER_GRACE_MS: u64 = 1500;
 /// A chapter that shows no more run time than this is a still picture.
@@ -56,6 +53,15 @@ pub struct State {
     pub seek_pending: bool,
     /// Whether the replay covers another screen, and returns to it when closed.
     pub nested: bool,
+}
+
+/// A run that is ready to be replayed.
+#[derive(Clone, Debug)]
+pub struct LoadedReplay {
+    /// The replay's initial position and settings.
+    pub state: State,
+    /// The run's state at the initial position.
+    pub run: RunView,
 }
 
 #[derive(Clone, Debug)]
@@ -115,7 +121,7 @@ impl State {
     }
 
     /// Moves the position to where playback is at `now`. Does nothing while paused.
-    fn advance(&mut self, now: Duration) {
+    pub(crate) fn advance(&mut self, now: Duration) {
         let Some((since, from)) = self.playing_since else { return };
         let elapsed = u64::try_from(now.saturating_sub(since).as_millis()).unwrap_or(u64::MAX);
         let played = elapsed.saturating_mul(self.speed.into()) / 100;
@@ -145,7 +151,7 @@ impl State {
     }
 
     /// Where Space continues. A talk that opens on a still picture must not pause on it again.
-    fn resume_ms(&self) -> u64 {
+    pub(crate) fn resume_ms(&self) -> u64 {
         match self.chapters.as_slice() {
             _ if self.position_ms == self.length() => 0,
             [first, second, ..] if self.pause_at_chapters && self.position_ms == 0 => {
@@ -158,19 +164,19 @@ impl State {
     }
 
     /// Where Page Up jumps to.
-    fn previous_chapter_ms(&self) -> u64 {
+    pub(crate) fn previous_chapter_ms(&self) -> u64 {
         let grace = if self.playing_since.is_some() { CHAPTER_GRACE_MS } else { 0 };
         let starts = self.chapters.iter().map(|chapter| chapter.ms);
         starts.filter(|ms| ms + grace < self.position_ms).max().unwrap_or_default()
     }
 
     /// Where Page Down jumps to.
-    fn next_chapter_ms(&self) -> u64 {
+    pub(crate) fn next_chapter_ms(&self) -> u64 {
         let next = self.chapter().map_or(0, |current| current + 1);
         self.chapters.get(next).map_or(self.length(), |chapter| chapter.ms)
     }
 
-    fn set_speed(&mut self, percent: u32, now: Duration) {
+    pub(crate) fn set_speed(&mut self, percent: u32, now: Duration) {
         self.speed = percent.clamp(MIN_SPEED, MAX_SPEED);
         if self.playing_since.is_some() {
             self.playing_since = Some((now, self.position_ms));
@@ -178,109 +184,19 @@ impl State {
     }
 }
 
-/// A screen that replays a run; `playing` starts it at once.
-pub fn open(mut model: Model, state: State, run: RunView, playing: bool) -> Model {
-    let day = run.started.as_ref().and_then(|started| {
-        Some(model.local_time(started.at.parse().ok()?, TimeStyle::DayAndMinute))
-    });
-    model.mode = RunMode::Replay(day.unwrap_or_default());
-    let playing_since = playing.then_some((model.now, state.position_ms));
-    model.replay = Some(State { playing_since, speed: state.speed.max(1), ..state });
-    model.run = run;
-    follow_replay(&mut model);
-    model
-}
-
-/// Advances playback to the current time.
-pub(crate) fn tick(model: &mut Model) -> Vec<Effect> {
-    let now = model.now;
-    let Some(replay) = &mut model.replay else { return Vec::new() };
-    if !replay.following {
-        replay.advance(now);
-    }
-    request_events(model)
-}
-
-/// Requests the events up to the current position, unless they are already applied.
-fn request_events(model: &mut Model) -> Vec<Effect> {
-    let Some(replay) = &mut model.replay else { return Vec::new() };
-    let to_ms = replay.run_ms();
-    if replay.seek_pending || replay.next_ms.is_none_or(|next| next > to_ms) {
-        return Vec::new();
-    }
-    replay.seek_pending = true;
-    vec![Effect::Seek { to_ms }]
-}
-
-/// Jumps to `to`, in milliseconds of playback time.
-pub(crate) fn seek(model: &mut Model, to: u64) -> Vec<Effect> {
-    let now = model.now;
-    let Some(replay) = &mut model.replay else { return Vec::new() };
-    replay.position_ms = to.min(replay.length());
-    if replay.playing_since.is_some() {
-        replay.playing_since = Some((now, replay.position_ms));
-    }
-    replay.next_ms = Some(0);
-    request_events(model)
-}
-
-pub(crate) fn on_seek_done(model: &mut Model, result: SeekResult) -> Vec<Effect> {
-    match result.update {
-        StateUpdate::Replace(run) => model.run = *run,
-        StateUpdate::Apply(events) => {
-            for record in &events {
-                model.run.apply(record);
-            }
-        }
-    }
-
-    if let Some(replay) = &mut model.replay {
-        replay.seek_pending = false;
-        // The viewer went back meanwhile, so the state is too new.
-        let rewound = !replay.following && result.to_ms > replay.run_ms();
-        replay.next_ms = if rewound { Some(0) } else { result.next_ms };
-    }
-    follow_replay(model);
-    request_events(model)
-}
-
-/// Extends the timeline, and advances a replay that follows the run or waits at the end. Following
-/// stops only when `running` is false, because a run can continue after its verdict.
-pub(crate) fn on_log_extended(
-    model: &mut Model,
-    timeline: Timeline,
-    chapters: Vec<Chapter>,
-    running: bool,
-) -> Vec<Effect> {
-    let Some(replay) = &mut model.replay else { return Vec::new() };
-    let at_end = replay.position_ms == replay.length() && replay.position_ms > 0;
-    replay.timeline = timeline;
-    replay.chapters = chapters;
-    if replay.following {
-        replay.position_ms = replay.length();
-        replay.following = running;
-        if !running {
-            replay.playing_since = None;
-        }
-    } else if at_end {
-        return seek(model, u64::MAX);
-    }
-    Vec::new()
-}
-
-pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
+pub(crate) fn key_hints(cx: &Context, replay: &State, has_checks: bool) -> Vec<KeyHint> {
     let mut key_hints = if replay.following { Vec::new() } else { playback_hints(replay) };
 
     key_hints.push(KeyHint::arrows_up_down("node"));
     key_hints.push(KeyHint::new(&[Command::Log], "log"));
-    if model.has_checks() {
+    if has_checks {
         key_hints.push(KeyHint::new(&[Command::Checks], "checks"));
     }
     key_hints.push(KeyHint::new(&[Command::Script], "commands"));
     key_hints.push(KeyHint::new(&[Command::Why], "why"));
     key_hints.push(KeyHint::new(&[Command::Table], ""));
 
-    if model.is_node_picked {
+    if cx.is_node_picked {
         key_hints.push(KeyHint::new(&[Command::Back], "back to the recorded view"));
     } else {
         key_hints.push(KeyHint::new(&[Command::Back], if replay.nested { "back" } else { "" }));
@@ -300,52 +216,6 @@ fn playback_hints(replay: &State) -> Vec<KeyHint> {
         KeyHint::new(&[Command::Faster, Command::Slower], "speed").with_help(&["faster", "slower"]),
         KeyHint::new(&[Command::First, Command::Last], ""),
     ]
-}
-
-pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect> {
-    let now = model.now;
-    let is_node_picked = model.is_node_picked;
-    let Some(replay) = &mut model.replay else { return Vec::new() };
-    let position_ms = replay.position_ms;
-
-    match command {
-        Command::Play if replay.playing_since.is_some() => replay.playing_since = None,
-        Command::Play => {
-            let from = replay.resume_ms();
-            replay.playing_since = Some((now, from));
-            return seek(model, from);
-        }
-        Command::Faster => replay.set_speed(replay.speed * 2, now),
-        Command::Slower => replay.set_speed(replay.speed / 2, now),
-
-        Command::Left => return seek(model, position_ms.saturating_sub(SEEK_STEP_MS)),
-        Command::Right => return seek(model, position_ms.saturating_add(SEEK_STEP_MS)),
-        Command::PageUp => {
-            let to = replay.previous_chapter_ms();
-            return seek(model, to);
-        }
-        Command::PageDown => {
-            let to = replay.next_chapter_ms();
-            return seek(model, to);
-        }
-        Command::First => return seek(model, 0),
-        Command::Last => return seek(model, u64::MAX),
-
-        Command::Up => model.select_previous_node(),
-        Command::Down => model.select_next_node(),
-
-        Command::Back if replay.nested && !is_node_picked => nested::leave(model),
-        Command::Quit | Command::Interrupt if replay.nested => nested::leave(model),
-        Command::Back if is_node_picked => {
-            model.is_node_picked = false;
-            follow_replay(model);
-        }
-        Command::Back | Command::Quit | Command::Interrupt => {
-            return vec![Effect::Exit(Exit::Quit)];
-        }
-        _ => {}
-    }
-    Vec::new()
 }
 
 pub(crate) fn status_line(replay: &State) -> String {

@@ -1,14 +1,13 @@
 //! Handles messages and returns effects: the dispatch that all pages share.
 
 mod dialogs;
-mod follow;
 mod keys;
 mod mouse;
 pub(crate) mod msg;
-pub mod nested_replay;
 mod open;
 mod pager;
 mod paste;
+mod replay;
 mod run_events;
 mod words;
 
@@ -16,9 +15,9 @@ use std::{ops::ControlFlow, time::Duration};
 
 use ratatui::layout::Rect;
 
-pub use self::follow::follow_replay;
+pub use self::replay::{follow::follow_replay, open as open_replay};
 use crate::{
-    event::{Looked, Step},
+    event::Looked,
     logic::{
         record::Detail,
         status::{Health, Status},
@@ -28,13 +27,10 @@ use crate::{
         Context, Destination, Exit, JobProgress, JobResult, Model, Msg, Overlay, PageId,
         RunCommand,
         cluster::{self, live, pages::cluster::Outlook},
-        frame::dialog::shared::SharedDialog,
+        frame::SharedDialog,
         kit::{keymap::Command, layout, outline::Control, scroll::Scroll},
-        lab::{
-            self, additions, exercise, menu, other_ca, predictions, repair_shell, required_work,
-        },
+        lab::{self, additions, exercise, menu, predictions, repair_shell, required_work},
         model::{Effect, dialogs::OpenDialog, job::Job, pages::page, status_line, widen},
-        replay,
         run::RunResult,
         wizard::{self, Answers, WizardResult, answers::access},
     },
@@ -58,12 +54,11 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     let had_commands = model.shows_commands();
     let mut effects = dispatch(model, msg);
     if is_from_login {
-        effects.extend(widen(
-            model.pages.wizard.access.follow_logins(&mut model.cx, &mut model.answers),
-        ));
+        effects
+            .extend(widen(model.pages.wizard.access.follow_logins(&model.cx, &mut model.answers)));
     }
     let mut effects = perform_own(model, effects);
-    effects.extend(widen(model.pages.lab.by_hand.catch_up(&mut model.cx, &mut model.lab)));
+    effects.extend(widen(model.pages.lab.by_hand.catch_up(&mut model.cx, &model.lab)));
     // A terminal copies the blanks that have overwritten old text. After a backslash, they break a command.
     if model.shows_commands() && (is_key || !had_commands) {
         effects.push(Effect::Redraw);
@@ -76,14 +71,8 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     {
         effects.push(Effect::Send(RunCommand::RecordView(view)));
     }
-    let topic = model.prediction_topic();
-    effects.extend(widen(predictions::advance(&mut model.cx, &mut model.lab, topic)));
-
-    let by_hand = &model.pages.lab.by_hand;
-    let is_copying_certificates =
-        model.page == PageId::ByHand && by_hand.step() == Some(Step::Certificates);
-    let node = if is_copying_certificates { by_hand.node.as_ref() } else { None };
-    effects.extend(widen(other_ca::watch(&mut model.cx, &mut model.lab, node)));
+    let Model { cx, pages, lab, .. } = model;
+    effects.extend(widen(additions::observe(cx, lab, &pages.run.guided, &pages.lab.by_hand)));
     model.sync();
     effects
 }
@@ -160,7 +149,7 @@ fn recorded_view(model: &Model) -> Option<Looked> {
 }
 
 fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
-    let msg = match nested_replay::forward_to_parent(model, msg) {
+    let msg = match replay::nested::forward_to_parent(model, msg) {
         ControlFlow::Continue(msg) => msg,
         ControlFlow::Break(effects) => return effects,
     };
@@ -180,7 +169,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             }
             return replay::on_log_extended(model, timeline, chapters, running);
         }
-        Msg::ReplayLoaded(Ok(loaded)) => nested_replay::open(model, *loaded),
+        Msg::ReplayLoaded(Ok(loaded)) => replay::nested::open(model, *loaded),
         Msg::ReplayLoaded(Err(error)) => model.notice = Some(format!("Cannot show it: {error}.")),
 
         Msg::Progress(progress) => return on_job_progress(model, progress),
@@ -412,7 +401,7 @@ fn handle_shared_command(model: &mut Model, command: Command) -> Vec<Effect> {
         (Command::Script, PageId::Guided)
             if model.overlay != Some(Overlay::Script) && model.replay.is_none() =>
         {
-            return widen(model.pages.run.guided.show_commands(&mut model.cx, &mut model.pacing));
+            return widen(model.pages.run.guided.show_commands(&mut model.cx, &model.pacing));
         }
         (Command::Script, PageId::Review)
             if model.overlay != Some(Overlay::Script) && model.replay.is_none() =>

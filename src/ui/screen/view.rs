@@ -194,11 +194,11 @@ fn draw_overlay(model: &Model, overlay: Overlay, theme: &Theme, writer: RowWrite
         Overlay::Help => help::draw(model, theme, writer),
         Overlay::Why => sidebar::draw(model, theme, writer),
         Overlay::Log if live::journal::is_available(model, &model.live) => {
-            journal::draw(model, &model.live, theme, writer)
+            journal::draw(model, &model.live, theme, writer);
         }
         Overlay::Log => log::draw(model, theme, writer),
         Overlay::Diffs if model.page == PageId::Etcd => {
-            etcd::file::draw(model, &model.answers, theme, writer)
+            etcd::file::draw(model, &model.answers, theme, writer);
         }
         Overlay::Diffs => diffs::draw(model, theme, writer),
         Overlay::Checks => {

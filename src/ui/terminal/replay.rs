@@ -16,9 +16,8 @@ use crate::{
         timeline::Timeline,
     },
     ui::screen::{
-        Exit, JobError, Model, Msg,
-        replay::{self, SeekResult, State, StateUpdate},
-        update::nested_replay::LoadedReplay,
+        Exit, JobError, Model, Msg, open_replay,
+        replay::{LoadedReplay, SeekResult, State, StateUpdate},
         view,
     },
 };
@@ -69,7 +68,7 @@ pub fn replay(
     let (LoadedReplay { state, run }, mut events) = initial_state(&reader, options)?;
     let State { following, pause_at_chapters, .. } = state;
     let position_ms = state.run_ms();
-    let mut model = replay::open(model, state, run, !pause_at_chapters);
+    let mut model = open_replay(model, state, run, !pause_at_chapters);
     let notes = reader.notes().join(" ");
     if !notes.is_empty() && !following && reader.is_fully_indexed() {
         model.notice = Some(notes);

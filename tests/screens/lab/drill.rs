@@ -17,9 +17,8 @@ use quorate::{
             menu::MenuEntry,
             pages::drill::{DrillAction, choices},
         },
-        replay::State,
+        replay::{LoadedReplay, State},
         update,
-        update::nested_replay::LoadedReplay,
     },
 };
 

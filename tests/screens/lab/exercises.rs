@@ -24,8 +24,11 @@ use quorate::{
         },
         screen::{
             Effect, Exit, Job, JobResult, Model, Msg, OpenedFrom, PageId, RunMode,
-            cluster::pages::cluster::ClusterAction, exit_summary, lab::menu::MenuEntry, replay,
-            update, update::nested_replay::LoadedReplay,
+            cluster::pages::cluster::ClusterAction,
+            exit_summary,
+            lab::menu::MenuEntry,
+            replay::{self, LoadedReplay},
+            update,
         },
     },
 };

@@ -16,10 +16,7 @@ use quorate::{
             frames::{RenderOptions, render_frames, render_picture},
             report, transcript,
         },
-        screen::{
-            Model,
-            replay::{self, State},
-        },
+        screen::{Model, open_replay, replay::State},
     },
 };
 
@@ -157,7 +154,7 @@ fn render_all(bytes: &[u8]) -> Result<usize, RunLogError> {
         let chapters = Narration::default().annotate(reader.chapters());
         let (at, timeline) = (timeline.to_playback_ms(run_ms), timeline.clone());
         let state = State { timeline, chapters, position_ms: at, speed: 100, ..State::default() };
-        let model = replay::open(Model::default(), state, reader.state_at(run_ms), false);
+        let model = open_replay(Model::default(), state, reader.state_at(run_ms), false);
         draw(&model, 80, 24);
     }
     // Render few frames per case, to leave time for many cases.

@@ -10,11 +10,7 @@ use quorate::{
     },
     ui::{
         export::frames::{RenderOptions, render_frames},
-        screen::{
-            Context, Model, Msg,
-            replay::{self, State},
-            update,
-        },
+        screen::{Context, Model, Msg, open_replay, replay::State, update},
     },
 };
 use ratatui::{
@@ -57,7 +53,7 @@ fn every_second_of_the_replay_is_presentable() {
         let state = State { position_ms, ..start.clone() };
         let (run, _) = reader.seek(state.run_ms());
         let model = Model::from(Context { window: (80, 24), ..Context::default() });
-        rows(draw(&replay::open(model, state, run, true), 80, 24).backend().buffer())
+        rows(draw(&open_replay(model, state, run, true), 80, 24).backend().buffer())
     };
     let frames: Vec<_> = (0..=start.length()).step_by(1000).map(frame).collect();
     assert_presentable(&frames);
@@ -90,7 +86,7 @@ fn talk(first: usize) -> Model {
     let state =
         State { timeline, chapters, speed: 100, pause_at_chapters: true, ..State::default() };
     let (run, _) = reader.seek(state.run_ms());
-    replay::open(Model::from(Context { window: (80, 24), ..Context::default() }), state, run, false)
+    open_replay(Model::from(Context { window: (80, 24), ..Context::default() }), state, run, false)
 }
 
 #[test]

@@ -9,9 +9,8 @@ use quorate::{
     ui::{
         export::frames::{RenderOptions, render_still},
         screen::{
-            Capabilities, Effect, Model, Msg, PageId, RunCommand, RunMode,
-            replay::{State, open},
-            update,
+            Capabilities, Effect, Model, Msg, PageId, RunCommand, RunMode, open_replay,
+            replay::State, update,
         },
     },
 };
@@ -114,7 +113,8 @@ fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u1
         let mut again = Model::default();
         update(&mut again, Msg::Resized(window.0, window.1));
         // A replay needs one more row, for its timeline.
-        let again = rows(&open(again, State::default(), run, false), (window.0, window.1 + 1));
+        let again =
+            rows(&open_replay(again, State::default(), run, false), (window.0, window.1 + 1));
         for (row, cells) in lived.iter().enumerate().take(most) {
             assert!(filmed.get(row) == Some(cells), "film, {ms} ms, row {row}: {page:?}");
             // A replay has its own header, sidebar and footer, and an empty row for the menu.

@@ -6,10 +6,7 @@ use std::{fs, path::Path};
 use quorate::{
     event::table,
     runtime::history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
-    ui::screen::{
-        Model,
-        replay::{self, State},
-    },
+    ui::screen::{Model, open_replay, replay::State},
 };
 
 use crate::{draw, shared::snapshots::assert_snapshot};
@@ -24,7 +21,7 @@ fn render_end(path: &Path) -> String {
     let (run, rest) = reader.seek(reader.end_ms());
     assert_eq!(rest.count(), 0, "nothing comes after the end");
     let table = table::observed(&run).unwrap_or_default();
-    let model = replay::open(Model::default(), state, run, false);
+    let model = open_replay(Model::default(), state, run, false);
     let notes = reader.notes().join("\n");
     let page = draw(&model, 80, 24).backend().to_string();
     format!("{notes}\n\n{page}\n{table}\n")

@@ -7,7 +7,7 @@ use quorate::{
     logic::{record::Record, run_view::RunView},
     runtime::history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
     ui::screen::{
-        Effect, Model, Msg, Overlay, PageId, follow_replay,
+        Effect, Model, Msg, Overlay, PageId, follow_replay, open_replay,
         replay::{self, SeekResult, State, StateUpdate},
         update,
         wizard::answers::etcd::Setting,
@@ -29,7 +29,7 @@ pub(crate) fn replayed(log: &'static str, ms: u64) -> Model {
     let at = timeline.to_playback_ms(ms.min(reader.end_ms()));
     let state =
         State { timeline, chapters, position_ms: at, speed: 100, next_ms, ..State::default() };
-    replay::open(Model::default(), state, run, false)
+    open_replay(Model::default(), state, run, false)
 }
 
 #[test]

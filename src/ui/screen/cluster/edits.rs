@@ -1,11 +1,12 @@
 //! The kinds of change that first edit the cluster file or the certificates, and then show a plan.
 
+use super::{Effect, Live};
 use crate::{
     cluster::{Address, Login, MemberName},
     event::observation::KnownMember,
     logic::spec::Application,
     ui::screen::{
-        frame::{Context, JobError},
+        frame::{Context, Destination, JobError},
         run::widgets::member_table,
     },
 };
@@ -115,6 +116,11 @@ impl EditKind {
             Self::Schedule => "each node saves its own, without a restart",
         }
     }
+}
+
+pub(crate) fn open(live: &mut Live, kind: EditKind) -> Vec<Effect> {
+    live.chosen_edit = kind;
+    vec![Effect::Open(Destination::Edit)]
 }
 
 /// A machine that is about to join the cluster.

@@ -14,7 +14,7 @@ pub mod vitals;
 use std::time::Duration;
 
 use self::findings::StatusFindings;
-use super::{ClusterJob, Effect};
+use super::{ClusterJob, Effect, edits::EditKind};
 use crate::{
     event::Intent,
     logic::{
@@ -48,6 +48,8 @@ pub struct Live {
     status_findings: Option<StatusFindings>,
     folder: folder::State,
     pub(crate) firewalls: firewalls::State,
+    /// The change that the Edit page is opened for.
+    pub(crate) chosen_edit: EditKind,
 }
 
 /// Whether a check has found the cluster unhealthy or out of reach, and the first poll is still under way. That poll

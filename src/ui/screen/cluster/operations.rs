@@ -1,16 +1,17 @@
 //! The operations that menus offer, and their labels.
 
-use super::{Effect, edits::EditKind, fixes};
+use super::{
+    Effect, Live,
+    edits::{self, EditKind},
+    fixes,
+};
 use crate::{
     logic::{
         findings::Key,
         status::{MemberStatus, NoAnswerKind},
         steps::{Operation, request::Defragment},
     },
-    ui::screen::{
-        frame::{Context, Destination},
-        run::polls,
-    },
+    ui::screen::{frame::Context, run::polls},
 };
 
 pub(crate) const COMPACT: Operation = Operation::Defragment(Defragment::Compact);
@@ -28,16 +29,14 @@ pub fn menu(cx: &Context) -> Vec<Operation> {
 }
 
 /// Shows the operation's plan. For a machine that is gone, a replacement first asks for its successor.
-pub(crate) fn start(cx: &mut Context, operation: Operation) -> Vec<Effect> {
+pub(crate) fn start(cx: &Context, live: &mut Live, operation: Operation) -> Vec<Effect> {
     let node = cx.run.nodes.iter().position(|node| {
         operation.replaced() == Some(&node.plan.name)
             && !node.is_outside()
             && is_gone(cx, node.plan.name.as_str())
     });
     match node {
-        Some(node) if cx.capabilities.edit => {
-            vec![Effect::Open(Destination::Edit(EditKind::Replace(node)))]
-        }
+        Some(node) if cx.capabilities.edit => edits::open(live, EditKind::Replace(node)),
         _ => Effect::start(operation),
     }
 }

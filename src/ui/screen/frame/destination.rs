@@ -1,10 +1,7 @@
 //! Navigation between pages.
 
 use super::PageId;
-use crate::{
-    cluster::MemberName, event::Step, logic::findings::Diagnosis,
-    ui::screen::cluster::edits::EditKind,
-};
+use crate::{cluster::MemberName, event::Step, logic::findings::Diagnosis};
 
 /// A page to open, with its parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,8 +30,8 @@ pub enum Destination {
     Commands(Box<Diagnosis>),
     /// The Import page, which repeats its search.
     ImportAgain,
-    /// The Edit page, with the form for this kind of change.
-    Edit(EditKind),
+    /// The Edit page, with an empty form for the change that the user has chosen.
+    Edit,
     Drill {
         /// Stop members until there is no quorum.
         breaks_quorum: bool,

@@ -2,10 +2,13 @@
 
 use std::sync::Arc;
 
-use super::{Effect, LabState, exercise::help, menu, predictions, repair_shell, required_work};
+use super::{
+    Effect, LabState, exercise::help, menu, other_ca, pages::by_hand::ByHand, predictions,
+    repair_shell, required_work,
+};
 use crate::{
     cluster::ClusterName,
-    event::RunEvent,
+    event::{RunEvent, Step},
     logic::record::{Detail, Entry},
     runtime::engine::RunCommand,
     ui::screen::{
@@ -78,6 +81,19 @@ fn disturbance(cx: &Context, lab: &LabState) -> Option<Disturbance> {
         help: help::for_fault(cx, lab),
         next_help: help::next_label(cx, lab),
     }))
+}
+
+/// Called after each message. Asks the prediction that is due, and watches for another CA's files.
+pub(crate) fn observe(
+    cx: &Context,
+    lab: &mut LabState,
+    guided: &Guided,
+    by_hand: &ByHand,
+) -> Vec<Effect> {
+    let topic = predictions::topic(cx, lab, guided, by_hand);
+    let is_copying = cx.page == PageId::ByHand && by_hand.step() == Some(Step::Certificates);
+    let node = by_hand.node.as_ref().filter(|_| is_copying);
+    predictions::advance(cx, lab, topic).into_iter().chain(other_ca::watch(cx, lab, node)).collect()
 }
 
 /// The line below the headline of a healthy cluster.

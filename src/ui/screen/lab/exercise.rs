@@ -174,7 +174,10 @@ pub(crate) fn begin(
 
     let kind = if is_tutorial { "Exercise" } else { "Fault" };
     let bookmark = RunCommand::Bookmark(format!("{kind}: {}", exercise.title));
-    vec![Effect::Send(bookmark), Effect::Job(LabJob::Exercise(ExerciseJob::SetUp(attempt)))]
+    vec![
+        Effect::Send(bookmark),
+        Effect::Job(LabJob::Exercise(Box::new(ExerciseJob::SetUp(attempt)))),
+    ]
 }
 
 /// Picks random nodes for `exercise`, and sorts them by name. An exam always gets the first nodes.
@@ -221,7 +224,7 @@ pub(crate) fn on_report(
 }
 
 fn on_checked(
-    cx: &mut Context,
+    cx: &Context,
     lab: &mut LabState,
     exercise: &Exercise,
     node: &MemberName,
@@ -260,7 +263,7 @@ fn on_set_up(cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
 
 /// Opens the page for the exercise: the Cluster page for a fault, or else a shell on its first
 /// node.
-pub(crate) fn resume(cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
+pub(crate) fn resume(cx: &mut Context, lab: &LabState) -> Vec<Effect> {
     let Some(attempt) = &lab.exercise else { return Vec::new() };
     if attempt.exercise.is_fault() {
         return vec![Effect::Open(Destination::Page(PageId::Cluster))];
@@ -321,7 +324,7 @@ fn record_mistake(cx: &Context, lab: &LabState, progress: &Progress) -> Option<E
     is_new.then(|| Effect::Send(RunCommand::Record(vec![mistake.into()])))
 }
 
-fn on_steps_passed(cx: &mut Context, lab: &mut LabState, passed: usize) -> Vec<Effect> {
+fn on_steps_passed(cx: &Context, lab: &mut LabState, passed: usize) -> Vec<Effect> {
     let Some(attempt) = lab.tutorial() else { return Vec::new() };
     let steps = attempt.record.steps_passed..passed;
     let is_done = passed == attempt.exercise.steps.len();
@@ -354,7 +357,7 @@ pub(crate) fn on_poll(cx: &mut Context, lab: &mut LabState, is_healthy: bool) ->
 }
 
 /// Forgets the exercises of earlier runs if the machines have been replaced since.
-pub(crate) fn on_surveyed(cx: &mut Context, lab: &mut LabState) {
+pub(crate) fn on_surveyed(cx: &Context, lab: &mut LabState) {
     let mut surveys = cx.run.nodes.iter().map(|node| node.seen.as_ref());
     if surveys.all(|seen| seen.is_some_and(|seen| seen.there.is_empty())) {
         let earlier = std::mem::take(&mut lab.earlier);
@@ -368,7 +371,7 @@ pub(crate) fn on_surveyed(cx: &mut Context, lab: &mut LabState) {
 }
 
 /// Ends a fault from an earlier run if this one has succeeded.
-pub(crate) fn on_verdict(cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
+pub(crate) fn on_verdict(cx: &Context, lab: &mut LabState) -> Vec<Effect> {
     let end = cx.succeeded().then(|| (Ending::Done(repaired_by(&cx.run)), cx.timestamp()));
     if let Some(attempt) = lab.exercise.as_mut().filter(|attempt| attempt.exercise.is_fault()) {
         attempt.record.end = end;
@@ -376,11 +379,11 @@ pub(crate) fn on_verdict(cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
     finish(lab)
 }
 
-pub(crate) fn give_up(cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
+pub(crate) fn give_up(cx: &Context, lab: &mut LabState) -> Vec<Effect> {
     end_with(cx, lab, &ExerciseAction::GivenUp)
 }
 
-fn end_with(cx: &mut Context, lab: &mut LabState, action: &ExerciseAction) -> Vec<Effect> {
+fn end_with(cx: &Context, lab: &mut LabState, action: &ExerciseAction) -> Vec<Effect> {
     record(cx, lab, action).into_iter().chain(finish(lab)).collect()
 }
 
@@ -407,7 +410,7 @@ fn finish(lab: &mut LabState) -> Vec<Effect> {
     let mut effects = vec![Effect::Send(RunCommand::Bookmark(result))];
     // An exam is cleaned up before it ends.
     if !attempt.exercise.is_exam() {
-        effects.push(Effect::Job(LabJob::Exercise(ExerciseJob::CleanUp(attempt))));
+        effects.push(Effect::Job(LabJob::Exercise(Box::new(ExerciseJob::CleanUp(attempt)))));
     }
     effects
 }

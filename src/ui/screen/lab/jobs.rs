@@ -24,7 +24,7 @@ pub enum LabJob {
     /// Make these the cluster's certificates; responds with [`LabResult::CertificatesAdopted`].
     AdoptCertificates(Box<Offer>),
     /// Set up, check or clean up an exercise; responds with [`LabResult::Exercise`].
-    Exercise(ExerciseJob),
+    Exercise(Box<ExerciseJob>),
     /// Run a read-only script that answers a prediction; responds with [`LabResult::Observed`].
     Observe { node: MemberName, script: Script },
     /// Write a report of this run; responds with [`LabResult::ReportWritten`].

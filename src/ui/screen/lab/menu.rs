@@ -190,7 +190,7 @@ fn describe_report(cx: &Context) -> &'static str {
     }
 }
 
-fn ask_to_start_over(cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
+fn ask_to_start_over(cx: &mut Context, lab: &LabState) -> Vec<Effect> {
     // A reset would not undo what the exercise has set up, so the exercise must end first.
     if lab.exercise.is_some() {
         cx.notice = exercise::obstacle(cx, lab).map(str::to_owned);

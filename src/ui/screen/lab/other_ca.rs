@@ -22,11 +22,7 @@ pub struct State {
 }
 
 /// Called after each message, with the node on which the user is doing Certificates by hand.
-pub(crate) fn watch(
-    cx: &mut Context,
-    lab: &mut LabState,
-    node: Option<&MemberName>,
-) -> Option<Effect> {
+pub(crate) fn watch(cx: &Context, lab: &mut LabState, node: Option<&MemberName>) -> Option<Effect> {
     if lab.other_ca.node.as_ref() != node {
         lab.other_ca = State { node: node.cloned(), ..State::default() };
     }

@@ -93,11 +93,7 @@ pub(crate) fn topic(
 }
 
 /// Asks the question that is due, or observes the answer to the last one.
-pub(crate) fn advance(
-    cx: &mut Context,
-    lab: &mut LabState,
-    topic: Option<Topic>,
-) -> Option<Effect> {
+pub(crate) fn advance(cx: &Context, lab: &mut LabState, topic: Option<Topic>) -> Option<Effect> {
     if !can_ask(cx) || lab.predicting != State::Idle {
         return None;
     }

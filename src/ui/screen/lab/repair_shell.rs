@@ -111,7 +111,10 @@ pub(crate) fn probe(lab: &mut LabState) -> Option<Effect> {
     }
 
     shell.probe_pending = true;
-    Some(Effect::Job(LabJob::Exercise(ExerciseJob::Check(attempt.clone(), shell.node.clone()))))
+    Some(Effect::Job(LabJob::Exercise(Box::new(ExerciseJob::Check(
+        attempt.clone(),
+        shell.node.clone(),
+    )))))
 }
 
 /// Returns false if the result is for a shell that has been closed.

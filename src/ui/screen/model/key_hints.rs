@@ -47,7 +47,10 @@ pub fn hints_without_overlay(model: &Model) -> Vec<KeyHint> {
 fn page_hints(model: &Model) -> Vec<KeyHint> {
     if let Some(replay) = &model.replay {
         let help = KeyHint::new(&[Command::Help], "help");
-        return replay::key_hints(model, replay).into_iter().chain([help]).collect();
+        return replay::key_hints(model, replay, model.has_checks())
+            .into_iter()
+            .chain([help])
+            .collect();
     }
 
     let mut key_hints = page!(model, key_hints());

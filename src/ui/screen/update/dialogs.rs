@@ -39,7 +39,8 @@ pub(super) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect>
 /// Ctrl-C closes a dialog. If a run is at work, it also asks whether to stop that run, and stops it
 /// when pressed again.
 fn on_interrupt(model: &mut Model) -> Vec<Effect> {
-    if model.dialogs.pop_front_if(|open| open.is_stop()).is_some() {
+    if model.dialogs.front().is_some_and(OpenDialog::is_stop) {
+        model.dialogs.pop_front();
         return stop(model);
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crossterm::event::{KeyEvent, MouseButton, MouseEvent, MouseEventKind};
 use ratatui::layout::Position;
 
-use super::{keys, pager};
+use super::{keys, pager, replay};
 use crate::ui::screen::{
     Model,
     frame::{dialog::ChoiceKind, mouse::Target},
@@ -15,7 +15,6 @@ use crate::ui::screen::{
         word::Word,
     },
     model::{Effect, pages::page, widen},
-    replay,
 };
 
 /// How far one notch of the wheel scrolls, in lines.

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use crossterm::event::{KeyEvent, MouseEvent};
 
-use super::nested_replay::LoadedReplay;
 use crate::{
     cluster::{MemberName, Secret},
     logic::record::Record,
@@ -15,7 +14,7 @@ use crate::{
     ui::screen::{
         frame::JobError,
         model::job::{JobProgress, JobResult},
-        replay::SeekResult,
+        replay::{LoadedReplay, SeekResult},
     },
 };
 

@@ -54,8 +54,8 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
             cx.page = PageId::Import;
             return widen(model.pages.wizard.import.discover());
         }
-        Destination::Edit(kind) => {
-            model.pages.cluster.edit.begin(kind, cx.page);
+        Destination::Edit => {
+            model.pages.cluster.edit.begin(model.live.chosen_edit, cx.page);
             PageId::Edit
         }
         Destination::Drill { breaks_quorum } => {

@@ -67,7 +67,7 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
 
 /// Preflight is done. Returns the effect that leaves the Run page, if there is one.
 fn on_ready(model: &mut Model) -> Option<Effect> {
-    exercise::on_surveyed(&mut model.cx, &mut model.lab);
+    exercise::on_surveyed(&model.cx, &mut model.lab);
     model.sync();
     model.select_busy_node();
 
@@ -92,7 +92,7 @@ fn on_verdict(model: &mut Model, ended: Ended, ms: u64) -> Vec<Effect> {
     }
 
     model.finished_ms = Some(ms);
-    let mut effects = widen(exercise::on_verdict(&mut model.cx, &mut model.lab));
+    let mut effects = widen(exercise::on_verdict(&model.cx, &mut model.lab));
     model.sync();
     effects.extend(show_result(model));
     effects

@@ -70,8 +70,8 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
 }
 
 fn draw_text(model: &Model, theme: &Theme, writer: &mut RowWriter<'_>) {
-    match model.picked_lesson.filter(|_| model.overlay == Some(Overlay::Why)) {
-        Some(step) => lesson::sections(model, &lesson::of(model, step), theme, writer, true),
-        None => page!(model, draw_sidebar(theme, writer)),
+    if let Some(step) = model.picked_lesson.filter(|_| model.overlay == Some(Overlay::Why)) {
+        return lesson::sections(model, &lesson::of(model, step), theme, writer, true);
     }
+    page!(model, draw_sidebar(theme, writer));
 }

@@ -107,7 +107,7 @@ pub struct LoginRequest {
 }
 
 pub(crate) fn on_progress(
-    cx: &mut Context,
+    cx: &Context,
     answers: &mut Answers,
     pages: &mut Pages,
     progress: WizardProgress,

@@ -108,7 +108,7 @@ impl Lab {
                     }
                 }
                 Effect::Job(Job::Lab(LabJob::Exercise(job))) => {
-                    let report = self.run(job);
+                    let report = self.run(*job);
                     self.send(Msg::Done(LabResult::Exercise(report).into()));
                 }
                 Effect::ShellInput(_, bytes) => self.typed = String::from_utf8_lossy(&bytes).into(),

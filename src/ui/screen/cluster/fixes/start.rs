@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// Does nothing if the fix is no longer offered.
-pub(crate) fn start(cx: &mut Context, live: &mut Live, kind: FixKind) -> Vec<Effect> {
+pub(crate) fn start(cx: &Context, live: &mut Live, kind: FixKind) -> Vec<Effect> {
     let Some(offer) = find(cx, live, kind) else { return Vec::new() };
     let open = |page| vec![Effect::Open(Destination::Page(page))];
     let save = |artifact| vec![Effect::Job(ClusterJob::SaveArtifact(artifact))];
@@ -30,7 +30,7 @@ pub(crate) fn start(cx: &mut Context, live: &mut Live, kind: FixKind) -> Vec<Eff
         Fix::AcceptHostKeys => vec![Effect::Exit(Exit::Check)],
         Fix::Compact => Effect::start(COMPACT),
         Fix::Replace { node } if is_advised => Effect::start(Operation::Replace(node)),
-        Fix::Replace { node } => operations::start(cx, Operation::Replace(node)),
+        Fix::Replace { node } => operations::start(cx, live, Operation::Replace(node)),
         Fix::Restart => {
             Effect::start(Operation::Restart { before_ms: cx.timestamp().as_millisecond() })
         }
@@ -80,7 +80,7 @@ pub(crate) fn writes_files(kind: FixKind) -> bool {
 /// Continues a fix whose first step was to write files on this computer.
 pub(crate) fn on_files_written(
     cx: &mut Context,
-    live: &mut Live,
+    live: &Live,
     files: CertificateFiles,
     result: Result<String, JobError>,
 ) -> Vec<Effect> {
@@ -136,7 +136,7 @@ fn open_request(cx: &Context, live: &Live) -> Request {
 }
 
 /// Starts the open request with one more consent, or `up` if its operation takes none.
-fn consent(cx: &mut Context, live: &mut Live, add: impl FnOnce(&mut Consents)) -> Vec<Effect> {
+fn consent(cx: &Context, live: &Live, add: impl FnOnce(&mut Consents)) -> Vec<Effect> {
     let mut request = open_request(cx, live);
     if !request.operation.takes_consents() {
         request.operation = Operation::Apply;

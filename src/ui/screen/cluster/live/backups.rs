@@ -79,7 +79,7 @@ fn keeps_listing(cx: &Context) -> bool {
     cx.page == PageId::Cluster && polls::is_cut_off(cx)
 }
 
-pub(crate) fn on_listed(cx: &mut Context, live: &mut Live, status: BackupStatus, now_unix: i64) {
+pub(crate) fn on_listed(cx: &Context, live: &mut Live, status: BackupStatus, now_unix: i64) {
     if keeps_listing(cx) {
         return;
     }

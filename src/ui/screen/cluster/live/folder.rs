@@ -32,7 +32,7 @@ pub(crate) fn tick(cx: &Context, live: &mut Live) -> Option<Effect> {
 }
 
 pub(crate) fn on_watched(
-    cx: &mut Context,
+    cx: &Context,
     live: &mut Live,
     has_changed: Result<bool, JobError>,
 ) -> Vec<Effect> {

@@ -87,7 +87,7 @@ pub(super) fn tick(cx: &Context, live: &mut Live) -> Option<Effect> {
 }
 
 pub(crate) fn on_read(
-    cx: &mut Context,
+    cx: &Context,
     live: &mut Live,
     node: &MemberName,
     tail: Result<Option<JournalTail>, JobError>,

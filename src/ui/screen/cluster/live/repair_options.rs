@@ -121,7 +121,7 @@ pub(super) fn on_poll(cx: &Context, live: &mut Live, is_first_poll: bool) -> Opt
     state.is_pending.then_some(Effect::Job(ClusterJob::CheckRepair))
 }
 
-pub(crate) fn on_checked(cx: &mut Context, live: &mut Live, repair_options: RepairOptions) {
+pub(crate) fn on_checked(cx: &Context, live: &mut Live, repair_options: RepairOptions) {
     let state = &mut live.repair_options;
     state.repair_options = Some(repair_options);
     state.checked_at = Some(cx.now);

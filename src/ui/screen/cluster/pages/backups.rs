@@ -14,7 +14,7 @@ use crate::{
     ui::screen::{
         cluster::{
             ClusterDialog, ClusterJob, Effect, Live,
-            edits::EditKind,
+            edits::{self, EditKind},
             fixes,
             live::backups::{self, BackupJob, BackupReport},
         },
@@ -89,7 +89,7 @@ impl Backups {
 
     pub(crate) fn on_report(
         &mut self,
-        cx: &mut Context,
+        cx: &Context,
         live: &mut Live,
         report: BackupReport,
     ) -> Vec<Effect> {
@@ -163,7 +163,7 @@ impl Form<Live> for Backups {
             (Some(Control::Take), _) => return self.start("Saving", BackupJob::Take),
             (Some(Control::Schedule), _) => {
                 self.is_scheduling = true;
-                return vec![Effect::Open(Destination::Edit(EditKind::Schedule))];
+                return edits::open(live, EditKind::Schedule);
             }
             (Some(Control::RestoreNewest), Some(entry)) => {
                 return self.start("Verifying", BackupJob::Open(entry));

@@ -5,7 +5,12 @@ use ratatui::buffer::Buffer;
 use crate::{
     logic::steps::Operation,
     ui::screen::{
-        cluster::{Effect, Live, edits::EditKind, fixes::is_unmanaged, operations},
+        cluster::{
+            Effect, Live,
+            edits::{self, EditKind},
+            fixes::is_unmanaged,
+            operations,
+        },
         frame::{
             Context, Destination, Exit, Form, Page, PageId, Question,
             form::{controls::Controls, focus::Focus, view::FormView},
@@ -69,11 +74,11 @@ impl Form<Live> for Changes {
 
     fn activate(&mut self, cx: &mut Context, live: &mut Live, _: &Control) -> Vec<Effect> {
         match self.selected_entry(cx, live) {
-            Some(Control::Edit(kind)) => vec![Effect::Open(Destination::Edit(kind))],
+            Some(Control::Edit(kind)) => edits::open(live, kind),
             Some(Control::Backups) => vec![Effect::Open(Destination::Page(PageId::Backups))],
             _ => self
                 .selected_operation(cx, live)
-                .map_or_else(Vec::new, |operation| operations::start(cx, operation)),
+                .map_or_else(Vec::new, |operation| operations::start(cx, live, operation)),
         }
     }
 }

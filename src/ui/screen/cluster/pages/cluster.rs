@@ -21,7 +21,7 @@ use crate::{
     ui::screen::{
         cluster::{
             Effect, Live,
-            edits::EditKind,
+            edits::{self, EditKind},
             fixes,
             live::{
                 findings,
@@ -128,7 +128,7 @@ impl Cluster {
     }
 
     /// Moves the focus and the selection, if a poll has changed the menu.
-    pub(crate) fn after_poll(&mut self, cx: &mut Context, live: &mut Live, before: BeforePoll) {
+    pub(crate) fn after_poll(&mut self, cx: &mut Context, live: &Live, before: BeforePoll) {
         let (was, now) = (before.showed, Outlook::of(cx, live));
         if was.is_failure != now.is_failure {
             self.focus.reset();
@@ -161,7 +161,7 @@ impl Cluster {
 
     /// Selects a member that is down, unless the user is in the member table, in an overlay or on
     /// another page.
-    pub(crate) fn follow_down_member(&self, cx: &mut Context, live: &mut Live) {
+    pub(crate) fn follow_down_member(&self, cx: &mut Context, live: &Live) {
         if cx.page == PageId::Cluster && cx.overlay.is_none() && !self.is_on_member(cx, live) {
             polls::select_down_member(cx);
         }
@@ -177,7 +177,7 @@ impl Cluster {
     /// Stores the result of the background check of whether quorate can repair the fault.
     pub(crate) fn on_repair_checked(
         &mut self,
-        cx: &mut Context,
+        cx: &Context,
         live: &mut Live,
         result: RepairOptions,
     ) {
@@ -190,50 +190,45 @@ impl Cluster {
 
     /// Selects the advised fix, if there is one. Otherwise keeps the selection if it is still
     /// offered, or falls back to the first choice, which is harmless on real machines.
-    pub(crate) fn select_default(&mut self, cx: &mut Context, live: &mut Live) {
+    pub(crate) fn select_default(&mut self, cx: &Context, live: &Live) {
         match remedy(cx, live) {
             Some(action) if !shows_failure(cx, live) => self.choose(action),
             _ if self.selected(cx, live).is_none() && !self.is_on_member(cx, live) => {
-                self.focus.reset()
+                self.focus.reset();
             }
             _ => {}
-        }
-    }
-
-    /// Carries out the choice that Enter was pressed on.
-    fn run_action(
-        &mut self,
-        cx: &mut Context,
-        live: &mut Live,
-        action: ClusterAction,
-    ) -> Vec<Effect> {
-        let open = |destination| vec![Effect::Open(destination)];
-        match action {
-            ClusterAction::Fix(kind) => fixes::start(cx, live, kind),
-            ClusterAction::Commands => show_commands(findings::manual_repair(cx, live)),
-            ClusterAction::Backups => open(Destination::Page(PageId::Backups)),
-            ClusterAction::Shell => open(Destination::Shell),
-            ClusterAction::Log => {
-                cx.open_overlay(Overlay::Log);
-                Vec::new()
-            }
-            ClusterAction::Vitals => {
-                cx.open_overlay(Overlay::Vitals);
-                Vec::new()
-            }
-            ClusterAction::Replay => vec![Effect::OpenReplay(ReplaySource::CurrentRun)],
-            ClusterAction::Connect => open(Destination::Page(PageId::Connect)),
-            ClusterAction::Remove => open(Destination::Edit(EditKind::RemoveMember)),
-            ClusterAction::Change => open(Destination::Page(PageId::Changes)),
-            ClusterAction::CheckAgain => vec![Effect::Exit(Exit::Check)],
-            ClusterAction::Leave => vec![Effect::Exit(Exit::Quit)],
-            ClusterAction::Added(id) => vec![Effect::Choose(id)],
         }
     }
 }
 
 fn show_commands(fault: Option<Diagnosis>) -> Vec<Effect> {
     Vec::from_iter(fault.map(|fault| Effect::Open(Destination::Commands(fault.into()))))
+}
+
+/// Carries out the choice that Enter was pressed on.
+fn run_action(cx: &mut Context, live: &mut Live, action: ClusterAction) -> Vec<Effect> {
+    let open = |destination| vec![Effect::Open(destination)];
+    match action {
+        ClusterAction::Fix(kind) => fixes::start(cx, live, kind),
+        ClusterAction::Commands => show_commands(findings::manual_repair(cx, live)),
+        ClusterAction::Backups => open(Destination::Page(PageId::Backups)),
+        ClusterAction::Shell => open(Destination::Shell),
+        ClusterAction::Log => {
+            cx.open_overlay(Overlay::Log);
+            Vec::new()
+        }
+        ClusterAction::Vitals => {
+            cx.open_overlay(Overlay::Vitals);
+            Vec::new()
+        }
+        ClusterAction::Replay => vec![Effect::OpenReplay(ReplaySource::CurrentRun)],
+        ClusterAction::Connect => open(Destination::Page(PageId::Connect)),
+        ClusterAction::Remove => edits::open(live, EditKind::RemoveMember),
+        ClusterAction::Change => open(Destination::Page(PageId::Changes)),
+        ClusterAction::CheckAgain => vec![Effect::Exit(Exit::Check)],
+        ClusterAction::Leave => vec![Effect::Exit(Exit::Quit)],
+        ClusterAction::Added(id) => vec![Effect::Choose(id)],
+    }
 }
 
 impl Form<Live> for Cluster {
@@ -259,8 +254,8 @@ impl Form<Live> for Cluster {
 
     fn activate(&mut self, cx: &mut Context, live: &mut Live, id: &ClusterControl) -> Vec<Effect> {
         match *id {
-            ClusterControl::Member(_) => selection::activate(cx),
-            ClusterControl::Action(action) => self.run_action(cx, live, action),
+            ClusterControl::Member(_) => selection::activate(cx, live),
+            ClusterControl::Action(action) => run_action(cx, live, action),
             ClusterControl::Recovery(action) => self.failure.run(cx, live, action),
         }
     }
@@ -358,7 +353,7 @@ impl Page<Live> for Cluster {
         }
         match command {
             Command::Back if self.is_on_member(cx, live) || self.is_behind_more(cx, live) => {
-                self.focus.reset()
+                self.focus.reset();
             }
             Command::Back => return vec![Effect::Exit(Exit::Back)],
             Command::Shell => return vec![Effect::Open(Destination::Shell)],
@@ -449,7 +444,7 @@ impl Page<Live> for Cluster {
 /// Starts a run that deploys the renewed certificates, or shows the error.
 pub(crate) fn on_renewed(
     cx: &mut Context,
-    live: &mut Live,
+    live: &Live,
     result: Result<String, JobError>,
 ) -> Vec<Effect> {
     match result {

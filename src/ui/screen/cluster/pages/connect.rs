@@ -15,7 +15,7 @@ use crate::{
         spec::Application,
     },
     ui::screen::{
-        cluster::{ClusterDialog, ClusterJob, Effect, Live, fixes, live::applications},
+        cluster::{ClusterDialog, ClusterJob, Effect, Live, edits, fixes, live::applications},
         frame::{
             Context, Destination, Exit, Form, JobError, Overlay, Page, PageId, Question,
             form::{controls::Controls, focus::Focus},
@@ -309,8 +309,8 @@ impl Page<Live> for Connect {
                 self.commands().map_or_else(Vec::new, |(_, line)| cx.copy(&line))
             }
             (Command::Add, None) => {
-                let edit = self.offer(cx, live).map(|offer| Destination::Edit(offer.edit));
-                edit.map(Effect::Open).into_iter().collect()
+                let edit = self.offer(cx, live).map(|offer| offer.edit);
+                edit.map_or_else(Vec::new, |kind| edits::open(live, kind))
             }
             _ => Vec::new(),
         }

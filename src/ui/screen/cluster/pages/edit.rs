@@ -92,8 +92,8 @@ impl Edit {
 
     pub(crate) fn on_report(
         &mut self,
-        cx: &mut Context,
-        live: &mut Live,
+        cx: &Context,
+        live: &Live,
         report: EditReport,
     ) -> Vec<Effect> {
         let EditReport::Read(file) = report else { return self.continue_writing() };
@@ -118,8 +118,8 @@ impl Edit {
 
     pub(crate) fn on_found(
         &mut self,
-        cx: &mut Context,
-        live: &mut Live,
+        cx: &Context,
+        live: &Live,
         machines: Vec<Machine>,
         result: Result<Vec<NewMember>, NewMemberError>,
     ) -> Vec<Effect> {
@@ -173,7 +173,7 @@ impl Edit {
     }
 
     /// Takes the next step from the answers to their plan.
-    fn propose(&mut self, cx: &mut Context, live: &mut Live) -> Vec<Effect> {
+    fn propose(&mut self, cx: &Context, live: &Live) -> Vec<Effect> {
         let is_late = !matches!(take(&mut self.work), Work::None);
         let Some(file) = &self.file else {
             self.work = Work::Reading;

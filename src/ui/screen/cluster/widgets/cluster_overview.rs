@@ -15,8 +15,8 @@ pub(crate) fn draw(cx: &Context, live: &Live, theme: &Theme, writer: &mut RowWri
         return member_table::draw(cx, Some(&live.vitals.responses), theme, None, area, buf);
     }
     let cluster = cx.cluster();
-    let mut line = picture::dots(&cluster, theme);
-    line.push_span(" ");
-    line.extend(picture::summary(&cluster, theme));
-    writer.put(2, line);
+    let mut dots = picture::dots(&cluster, theme);
+    dots.push_span(" ");
+    dots.extend(picture::summary(&cluster, theme));
+    writer.put(2, dots);
 }

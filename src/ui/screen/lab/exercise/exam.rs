@@ -75,7 +75,7 @@ pub fn has_met(lab: &LabState, index: usize) -> Option<bool> {
 fn start_job(lab: &mut LabState, phase: Phase, job: fn(Attempt) -> ExerciseJob) -> Vec<Effect> {
     let Some(attempt) = &mut lab.exercise else { return Vec::new() };
     attempt.phase = phase;
-    vec![Effect::Job(LabJob::Exercise(job(attempt.clone())))]
+    vec![Effect::Job(LabJob::Exercise(Box::new(job(attempt.clone()))))]
 }
 
 pub(crate) fn hand_in(lab: &mut LabState) -> Vec<Effect> {

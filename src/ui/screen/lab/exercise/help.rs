@@ -44,7 +44,7 @@ pub(crate) fn give(cx: &Context, lab: &mut LabState) -> Vec<Effect> {
 }
 
 /// Counts the command that quorate has typed for the user as help.
-pub(crate) fn on_command_typed(cx: &mut Context, lab: &mut LabState) -> Option<Effect> {
+pub(crate) fn on_command_typed(cx: &Context, lab: &mut LabState) -> Option<Effect> {
     let step = Some(repair_shell::open_step(cx, lab)?.0);
     let is_new = lab.exercise.as_ref()?.record.help_for(step) < Some(Hint::Line);
     if is_new { record(cx, lab, &ExerciseAction::Helped { hint: Hint::Line, step }) } else { None }

@@ -108,7 +108,7 @@ impl ByHand {
     pub(crate) fn open(
         &mut self,
         cx: &mut Context,
-        lab: &mut LabState,
+        lab: &LabState,
         node: MemberName,
         step: Step,
     ) -> Vec<Effect> {
@@ -153,7 +153,7 @@ impl ByHand {
     fn open_shell(
         &mut self,
         cx: &mut Context,
-        lab: &mut LabState,
+        lab: &LabState,
         node: MemberName,
         mode: Mode,
     ) -> Vec<Effect> {
@@ -173,7 +173,7 @@ impl ByHand {
 
     /// Called after each message, which may have changed the selected node, its step, or the room
     /// for its shell.
-    pub(crate) fn catch_up(&mut self, cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
+    pub(crate) fn catch_up(&mut self, cx: &mut Context, lab: &LabState) -> Vec<Effect> {
         if cx.page != PageId::ByHand {
             return Vec::from_iter(self.stop_recording());
         }
@@ -457,7 +457,7 @@ impl ByHand {
     }
 
     /// Stops the run; the screen closes once the run has ended. Asks first if quorate is at work.
-    fn quit(&self, cx: &mut Context) -> Vec<Effect> {
+    fn quit(&self, cx: &Context) -> Vec<Effect> {
         if !cx.running() {
             return vec![Effect::CloseShells, Effect::Exit(Exit::Quit)];
         }

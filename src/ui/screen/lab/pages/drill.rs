@@ -138,7 +138,7 @@ impl Drill {
     }
 
     /// Ends a running drill, whose result then stays on the page. Otherwise, leaves the page.
-    fn end(&mut self, cx: &mut Context) -> Vec<Effect> {
+    fn end(&mut self, cx: &Context) -> Vec<Effect> {
         if active_drill(cx).is_none() {
             return vec![Effect::Open(Destination::Page(PageId::Cluster))];
         }
@@ -151,7 +151,7 @@ impl Drill {
         self.is_ending = false;
     }
 
-    fn run_action(&mut self, cx: &mut Context, action: DrillAction) -> Vec<Effect> {
+    fn run_action(&mut self, cx: &Context, action: DrillAction) -> Vec<Effect> {
         match action {
             DrillAction::Stop(node) | DrillAction::StopAnother(node, _) => stop(node, None),
             DrillAction::LoseQuorum(node, _) => vec![Effect::Ask(LabDialog::LoseQuorum(node))],

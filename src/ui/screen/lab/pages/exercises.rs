@@ -142,7 +142,7 @@ fn idle_status(entry: Entry, cx: &Context, lab: &LabState) -> String {
     line.to_owned()
 }
 
-fn ask_about_exam(cx: &mut Context, lab: &mut LabState, exercise: &Exercise) -> Vec<Effect> {
+fn ask_about_exam(cx: &Context, lab: &mut LabState, exercise: &Exercise) -> Vec<Effect> {
     let nodes = cx.run.nodes.iter().take(exercise.node_count());
     let nodes: Vec<_> = nodes.map(|node| node.plan.name.clone()).collect();
 

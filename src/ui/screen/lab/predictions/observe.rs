@@ -26,7 +26,7 @@ fn pending(cx: &Context) -> Option<&AskedQuestion> {
 }
 
 /// Starts the question's script, or records the answer, as soon as that is possible.
-pub(super) fn advance(cx: &mut Context, lab: &mut LabState) -> Option<Effect> {
+pub(super) fn advance(cx: &Context, lab: &mut LabState) -> Option<Effect> {
     let asked = pending(cx)?;
     let observed = match &cx.inputs.course.prediction(asked.step, asked.down)?.source {
         Source::Script(text) => match node_to_observe(cx, asked.step) {
@@ -70,7 +70,7 @@ fn has_moved_on(cx: &Context, node: &NodeState, step: Step) -> bool {
 
 /// Takes in the output of a question's script.
 pub(crate) fn on_script_ended(
-    cx: &mut Context,
+    cx: &Context,
     lab: &mut LabState,
     output: &Result<String, JobError>,
 ) -> Option<Effect> {

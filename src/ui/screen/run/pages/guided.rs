@@ -182,7 +182,7 @@ impl Guided {
 
     /// Opens the commands of the step shown, or of the first step with commands. If the selected
     /// node has no tasks for that step yet, a probe makes the engine plan them.
-    pub(crate) fn show_commands(&self, cx: &mut Context, pacing: &mut Pacing) -> Vec<Effect> {
+    pub(crate) fn show_commands(&self, cx: &mut Context, pacing: &Pacing) -> Vec<Effect> {
         cx.open_overlay(Overlay::Script);
         if is_change(cx) || self.is_running(cx) {
             return Vec::new();

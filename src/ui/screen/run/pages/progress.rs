@@ -219,7 +219,7 @@ fn is_paused(cx: &Context, pacing: &Pacing) -> bool {
     pacing.run_until.is_some() || (cx.run.went && cx.run.guidance.pause().is_some())
 }
 
-fn toggle_pause(cx: &mut Context, pacing: &mut Pacing) -> Vec<Effect> {
+fn toggle_pause(cx: &Context, pacing: &mut Pacing) -> Vec<Effect> {
     if is_paused(cx, pacing) {
         pacing.run_until = None;
         return vec![Effect::Send(RunCommand::Go)];

@@ -323,7 +323,7 @@ fn has_scripts(cx: &Context) -> bool {
 }
 
 /// Carries out the choice that Enter was pressed on, or asks for confirmation first.
-fn run_action(action: ReviewAction, cx: &mut Context) -> Vec<Effect> {
+fn run_action(action: ReviewAction, cx: &Context) -> Vec<Effect> {
     match action {
         ReviewAction::Cancel => cancel(cx),
         ReviewAction::Save => save(cx),

@@ -66,7 +66,7 @@ pub(crate) fn is_unfinished(cx: &Context, answers: &Answers) -> bool {
 }
 
 /// Opens the first page with something to ask.
-pub(crate) fn open(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+pub(crate) fn open(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
     let mut effects = enter(answers);
     effects.extend(open_next_page(cx, answers));
     effects
@@ -89,7 +89,7 @@ fn enter(answers: &mut Answers) -> Vec<Effect> {
 }
 
 /// Opens the host keys, the login or the next step: the first with something to ask.
-pub(crate) fn open_next_page(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+pub(crate) fn open_next_page(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
     if !is_unfinished(cx, answers) {
         return leave(answers, Destination::Next);
     }

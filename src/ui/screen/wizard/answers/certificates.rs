@@ -190,7 +190,7 @@ pub fn paths(source: &Source) -> TlsPaths {
 
 /// Called when the page opens: reads the folder or looks on the nodes, unless that was done for the
 /// same members.
-pub(crate) fn on_open(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+pub(crate) fn on_open(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
     if answers.certificates.view == View::Folder {
         read_if_changed(cx, answers)
     } else {
@@ -199,7 +199,7 @@ pub(crate) fn on_open(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
 }
 
 /// Reads the folder, unless its contents are known or on their way.
-pub(crate) fn read_if_changed(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+pub(crate) fn read_if_changed(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
     match &answers.certificates.folder {
         Folder::Reading(last) | Folder::Read(last, _)
             if folder_request(answers).as_ref() == Some(last) =>
@@ -211,7 +211,7 @@ pub(crate) fn read_if_changed(cx: &mut Context, answers: &mut Answers) -> Vec<Ef
 }
 
 /// Reads the folder, if one is given.
-pub(crate) fn read(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+pub(crate) fn read(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
     answers.certificates.on_nodes.turn_off();
     let Some(request) = folder_request(answers) else {
         answers.certificates.folder = Folder::Unset;
@@ -247,7 +247,7 @@ pub(crate) fn folder_request(answers: &Answers) -> Option<FolderRequest> {
 /// Takes the result of reading a folder, unless a newer request has replaced it. If this computer
 /// has no certificates there, the user may mean a folder on the nodes.
 pub(crate) fn on_folder_read(
-    cx: &mut Context,
+    cx: &Context,
     answers: &mut Answers,
     request: FolderRequest,
     result: Result<FolderContents, JobError>,

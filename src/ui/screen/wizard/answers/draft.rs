@@ -161,7 +161,7 @@ mod tests {
     use super::*;
     use crate::ui::screen::{
         Model,
-        order::{WizardJob, answers::certificates::source},
+        wizard::{WizardJob, answers::certificates::source},
     };
 
     #[test]

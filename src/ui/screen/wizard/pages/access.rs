@@ -42,7 +42,7 @@ pub(crate) enum Item {
 impl Access {
     /// Called after each host key, prompt and login result. Finishes what the user's Enter has
     /// begun, unless they have typed or moved since.
-    pub(crate) fn follow_logins(&self, cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    pub(crate) fn follow_logins(&self, cx: &Context, answers: &mut Answers) -> Vec<Effect> {
         if cx.page != PageId::Access {
             return Vec::new();
         }

@@ -184,7 +184,7 @@ fn acceptable_keys(answers: &Answers) -> Vec<PresentedHostKey> {
 }
 
 /// Changed and revoked keys come first, because the headline is about them.
-fn compare_next(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+fn compare_next(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
     let next = keys::untrusted(answers).into_iter().min_by_key(|key| key.is_unconfirmed());
     match next {
         Some(key) => vec![compare(&key.presented)],
@@ -192,7 +192,7 @@ fn compare_next(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
     }
 }
 
-fn continue_if_trusted(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+fn continue_if_trusted(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
     if keys::untrusted(answers).is_empty() {
         access::open_next_page(cx, answers)
     } else {

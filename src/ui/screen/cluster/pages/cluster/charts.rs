@@ -125,12 +125,12 @@ impl Chart {
                 _ => String::new(),
             };
 
-            let mut line = Line::from(theme.muted(text::pad_to_width(&label, LABEL_WIDTH)));
-            line.extend(columns.iter().map(|sample| self.cell(*sample, row, rows, scale, theme)));
+            let mut bars = Line::from(theme.muted(text::pad_to_width(&label, LABEL_WIDTH)));
+            bars.extend(columns.iter().map(|sample| self.cell(*sample, row, rows, scale, theme)));
             if row == 0 {
-                line.extend([Span::raw("  "), self.current_value(cx, live, theme)]);
+                bars.extend([Span::raw("  "), self.current_value(cx, live, theme)]);
             }
-            writer.line(line);
+            writer.line(bars);
         }
     }
 

@@ -168,7 +168,7 @@ impl FailurePanel {
 
     /// Starts the remedy at `index`. Packages are copied at once, because that changes nothing
     /// else. A file is shown for approval before it is written.
-    fn remedy(&mut self, cx: &mut Context, index: usize) -> Vec<Effect> {
+    fn remedy(&mut self, cx: &Context, index: usize) -> Vec<Effect> {
         let Some(node) = self.failed_node(cx) else { return Vec::new() };
         let Some(remedy) = self.remedies(cx).get(index).cloned() else { return Vec::new() };
 
@@ -304,7 +304,7 @@ fn can_go_back(cx: &Context) -> bool {
 }
 
 /// Retries the failed nodes. If the run has ended or never began, starts it again.
-fn retry(cx: &mut Context) -> Vec<Effect> {
+fn retry(cx: &Context) -> Vec<Effect> {
     let nodes = cx.run.nodes.iter();
     let failed: Vec<_> = nodes.filter(|n| n.failed()).map(|n| n.plan.name.clone()).collect();
     let ended = matches!(cx.run.ended, Some(Ended::Refused | Ended::Stopped));

@@ -31,10 +31,10 @@ fn can_replace(cx: &Context) -> bool {
 }
 
 /// Handles Enter on a member.
-pub(super) fn activate(cx: &mut Context) -> Vec<Effect> {
+pub(super) fn activate(cx: &mut Context, live: &mut Live) -> Vec<Effect> {
     if let Some(node) = cx.selected().filter(|_| can_replace(cx)) {
         let name = node.plan.name.clone();
-        return operations::start(cx, Operation::Replace(name));
+        return operations::start(cx, live, Operation::Replace(name));
     }
     cx.open_overlay(Overlay::Log);
     Vec::new()

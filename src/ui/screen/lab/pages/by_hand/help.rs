@@ -43,7 +43,7 @@ impl ByHand {
     }
 
     /// Gives the next help. quorate runs Verify on all nodes, and so it does the Start of a change.
-    pub(super) fn hint(&mut self, cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
+    pub(super) fn hint(&mut self, cx: &mut Context, lab: &LabState) -> Vec<Effect> {
         let Some(task) = self.open_task(cx).map(|t| t.plan.id.clone()) else { return Vec::new() };
         let (Some(node), Some(hint)) = (self.node.clone(), self.next_hint(cx, lab)) else {
             return Vec::new();

@@ -18,7 +18,7 @@ impl ByHand {
     pub(super) fn open_setup(
         &mut self,
         cx: &mut Context,
-        lab: &mut LabState,
+        lab: &LabState,
         node: MemberName,
         step: Step,
     ) -> Vec<Effect> {
@@ -35,7 +35,7 @@ impl ByHand {
     pub(super) fn switch_to_index(
         &mut self,
         cx: &mut Context,
-        lab: &mut LabState,
+        lab: &LabState,
         index: usize,
     ) -> Vec<Effect> {
         let Some(node) = cx.run.nodes.get(index) else { return Vec::new() };
@@ -47,7 +47,7 @@ impl ByHand {
         self.switch_to(cx, lab, name)
     }
 
-    fn switch_to(&mut self, cx: &mut Context, lab: &mut LabState, node: MemberName) -> Vec<Effect> {
+    fn switch_to(&mut self, cx: &mut Context, lab: &LabState, node: MemberName) -> Vec<Effect> {
         cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
         let opened = self.show_current_step(cx, &node);
         let mut effects = self.swap_shell(cx, lab, &node);
@@ -59,7 +59,7 @@ impl ByHand {
     }
 
     /// Moves on once the selected node has reached another step.
-    pub(super) fn follow_step(&mut self, cx: &mut Context, lab: &mut LabState) -> Option<Effect> {
+    pub(super) fn follow_step(&mut self, cx: &mut Context, lab: &LabState) -> Option<Effect> {
         let node = self.node.clone().filter(|_| self.is_setup() && cx.running())?;
         if self.step() == Some(cx.run.current_step(&node)) {
             return None;

@@ -19,7 +19,7 @@ use crate::{
 
 /// Handles a login result. Retries a login that needed the user before the page was open.
 pub(crate) fn on_login_result(
-    cx: &mut Context,
+    cx: &Context,
     answers: &mut Answers,
     address: Address,
     mut login: LoginResult,

@@ -118,7 +118,7 @@ fn members(answers: &Answers) -> Vec<Member> {
 }
 
 /// Searches again, unless the last search has the answer for the same members.
-pub(super) fn refresh(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+pub(super) fn refresh(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
     let state = &answers.certificates.on_nodes;
     let is_complete = matches!(&state.search, Search::Done(result) if !result.offers.is_empty() || result.searched.len() == state.members.len());
     if is_complete && state.members == members(answers) {
@@ -129,7 +129,7 @@ pub(super) fn refresh(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
 
 /// Searches the `named` folder, or else the usual ones.
 pub(crate) fn start(
-    cx: &mut Context,
+    cx: &Context,
     answers: &mut Answers,
     named: Option<NamedFolder>,
 ) -> Vec<Effect> {
@@ -143,7 +143,7 @@ pub(crate) fn start(
 }
 
 /// Begins a search that has waited, once every login has its result.
-pub(crate) fn advance(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+pub(crate) fn advance(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
     let state = &answers.certificates.on_nodes;
     if state.search != Search::AwaitingLogins {
         return Vec::new();
@@ -178,7 +178,7 @@ pub(crate) fn advance(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
 
 /// Takes the result of a search, unless a newer one has replaced it.
 pub(crate) fn on_searched(
-    cx: &mut Context,
+    cx: &Context,
     answers: &mut Answers,
     request: Box<SearchRequest>,
     result: SearchResult,
@@ -190,7 +190,7 @@ pub(crate) fn on_searched(
     }
 }
 
-fn finish(cx: &mut Context, answers: &mut Answers, result: SearchResult) -> Vec<Effect> {
+fn finish(cx: &Context, answers: &mut Answers, result: SearchResult) -> Vec<Effect> {
     let has_lab_files = result.offers.iter().any(|offer| offer.is_in_home && offer.has_lab_names());
     if has_lab_files && cx.page == PageId::Certificates {
         purpose::propose_lab(&mut answers.etcd);

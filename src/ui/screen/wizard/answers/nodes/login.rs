@@ -165,7 +165,7 @@ pub(crate) fn start_logins(answers: &mut Answers) -> Vec<Effect> {
 
 /// Stores the route in the row that still has this machine, and continues if the user waits for it.
 pub(crate) fn on_route_resolved(
-    cx: &mut Context,
+    cx: &Context,
     answers: &mut Answers,
     machine: &Machine,
     route: &SshRoute,

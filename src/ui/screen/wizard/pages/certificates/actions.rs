@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// Takes typed or pasted text as the folder, whatever is selected.
-pub(super) fn take_as_folder(cx: &mut Context, answers: &mut Answers, text: &str) -> Vec<Effect> {
+pub(super) fn take_as_folder(cx: &Context, answers: &mut Answers, text: &str) -> Vec<Effect> {
     let Some(line) = text.lines().map(str::trim).find(|line| !line.is_empty()) else {
         return Vec::new();
     };
@@ -103,7 +103,7 @@ fn use_folder(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
 
 /// Requests certificates for the members without a valid one. If all have one, requests new ones
 /// for all.
-pub(super) fn request(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+pub(super) fn request(cx: &mut Context, answers: &Answers) -> Vec<Effect> {
     let columns =
         folder_contents(answers).map(|contents| contents.columns.as_slice()).unwrap_or_default();
     let lacking: Vec<_> = columns.iter().filter(|column| !column.serves()).collect();

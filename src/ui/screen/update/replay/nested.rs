@@ -2,27 +2,15 @@
 
 use std::{ops::ControlFlow, sync::Arc};
 
-use crate::{
-    logic::run_view::RunView,
-    ui::screen::{
-        Context, JobProgress, JobResult, Model, Msg,
-        cluster::{ClusterProgress, ClusterResult},
-        frame::Computer,
-        lab::LabResult,
-        model::Effect,
-        replay::{self, State},
-        update,
-    },
+use crate::ui::screen::{
+    Context, JobProgress, JobResult, Model, Msg,
+    cluster::{ClusterProgress, ClusterResult},
+    frame::Computer,
+    lab::LabResult,
+    model::Effect,
+    replay::{LoadedReplay, State},
+    update,
 };
-
-/// A run that is ready to be replayed.
-#[derive(Clone, Debug)]
-pub struct LoadedReplay {
-    /// The replay's initial position and settings.
-    pub state: State,
-    /// The run's state at the initial position.
-    pub run: RunView,
-}
 
 /// Covers the screen with the replay.
 pub(crate) fn open(model: &mut Model, loaded: LoadedReplay) {
@@ -40,7 +28,7 @@ pub(crate) fn open(model: &mut Model, loaded: LoadedReplay) {
         mouse: std::mem::take(&mut parent.mouse),
         ..Context::default()
     });
-    *model = replay::open(nested, State { nested: true, ..state }, run, true);
+    *model = super::open(nested, State { nested: true, ..state }, run, true);
     model.parent = Some(Box::new(parent));
 }
 
@@ -79,13 +67,14 @@ fn is_for_parent(msg: &Msg) -> bool {
             | Msg::Progress(JobProgress::Cluster(ClusterProgress::Transfer { .. }))
             | Msg::Done(
                 JobResult::Refreshed(_)
-                    | JobResult::Cluster(ClusterResult::JournalRead { .. })
-                    | JobResult::Cluster(ClusterResult::RepairChecked(_))
-                    | JobResult::Lab(LabResult::Observed(_))
-                    | JobResult::Cluster(ClusterResult::Backup(_))
-                    | JobResult::Cluster(ClusterResult::ApplicationsChecked(_))
-                    | JobResult::Cluster(ClusterResult::StatusChecked(_))
-                    | JobResult::Lab(LabResult::Exercise(_)),
+                    | JobResult::Cluster(
+                        ClusterResult::JournalRead { .. }
+                            | ClusterResult::RepairChecked(_)
+                            | ClusterResult::Backup(_)
+                            | ClusterResult::ApplicationsChecked(_)
+                            | ClusterResult::StatusChecked(_)
+                    )
+                    | JobResult::Lab(LabResult::Observed(_) | LabResult::Exercise(_)),
             )
             | Msg::Shell(..)
             | Msg::ShellSilent(..)
