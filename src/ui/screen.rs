@@ -20,7 +20,7 @@ pub use self::{
         Capabilities, Computer, Context, Destination, Exit, JobError, OpenedFrom, Overlay, PageId,
         ReplaySource, RunInputs, RunMode, Source, StepStatus,
     },
-    kit::{key_hint::KeyHint, theme::Appearance},
+    kit::{Appearance, KeyHint},
     model::{
         Effect, Model, PlanOrigin,
         job::{Job, JobProgress, JobResult},

@@ -8,7 +8,7 @@ use ratatui::{
 
 use crate::{
     runtime::history::{chapters::Chapter, excerpt::split_poster},
-    ui::screen::kit::{layout::split_bottom, row_writer::RowWriter, text, theme::Theme},
+    ui::screen::kit::{RowWriter, Theme, layout::split_bottom, text},
 };
 
 /// Draws the chapter with this index: its title, its place among the others, and its caption.

@@ -4,34 +4,33 @@ pub mod additions;
 pub(crate) mod addresses;
 pub mod breadcrumbs;
 pub(crate) mod buttons;
-pub mod capabilities;
+mod capabilities;
 pub(crate) mod cluster_file;
 pub mod command_line;
-pub mod context;
-pub mod destination;
+mod context;
+mod destination;
 pub mod dialog;
-pub mod effect;
+mod effect;
 pub mod form;
-pub mod hand_over;
-pub mod inputs;
-pub mod job_error;
+mod hand_over;
+mod inputs;
+mod job_error;
 pub mod mouse;
 pub(crate) mod names;
-pub mod overlay;
+mod overlay;
 pub(crate) mod page;
-pub mod page_id;
+mod page_id;
 pub(crate) mod prose;
-pub(crate) mod question;
+mod question;
 pub(crate) mod sidebar;
-pub(crate) mod styles;
+mod styles;
 pub(crate) mod warnings;
 
 pub use self::{
     additions::EntryId,
     breadcrumbs::StepStatus,
     capabilities::{Capabilities, OpenedFrom},
-    context::Source,
-    context::{Context, RunMode},
+    context::{Context, RunMode, Source},
     destination::Destination,
     dialog::{Choice, DialogView, SharedDialog},
     effect::{Effect, Exit, ReplaySource},
@@ -42,7 +41,7 @@ pub use self::{
     page_id::PageId,
 };
 pub(crate) use self::{
-    form::Form,
+    form::{Form, controls::Controls, focus::Focus, view::FormView},
     page::{BottomPane, Page, pages},
     question::Question,
 };

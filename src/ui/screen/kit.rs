@@ -2,7 +2,7 @@
 
 pub(crate) mod ascii;
 pub mod field;
-pub mod key_hint;
+mod key_hint;
 pub mod keymap;
 pub(crate) mod layout;
 pub mod outline;
@@ -12,3 +12,6 @@ pub mod scroll;
 pub(crate) mod text;
 pub(crate) mod theme;
 pub mod word;
+
+pub use self::{field::Field, key_hint::KeyHint, keymap::Command, theme::Appearance};
+pub(crate) use self::{layout::Parts, panel::Panel, row_writer::RowWriter, theme::Theme};

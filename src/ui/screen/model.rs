@@ -28,7 +28,7 @@ use crate::{
         cluster::{Live, live},
         frame::{self, RunInputs, Source},
         key_hints,
-        kit::{field::Field, keymap::Command, outline::Outline, word::Word},
+        kit::{Command, Field, outline::Outline, word::Word},
         lab::{
             LabState, additions,
             predictions::{self, Topic},

@@ -11,7 +11,7 @@ use crate::{
     runtime::history::{chapters::Chapter, timeline::Timeline},
     ui::screen::{
         frame::Context,
-        kit::{key_hint::KeyHint, keymap::Command},
+        kit::{Command, KeyHint},
     },
 };
 

@@ -28,7 +28,7 @@ use crate::{
         RunCommand,
         cluster::{self, live, pages::cluster::Outlook},
         frame::SharedDialog,
-        kit::{keymap::Command, layout, outline::Control, scroll::Scroll},
+        kit::{Command, layout, outline::Control, scroll::Scroll},
         lab::{self, additions, exercise, menu, predictions, repair_shell, required_work},
         model::{Effect, dialogs::OpenDialog, job::Job, pages::page, status_line, widen},
         run::RunResult,

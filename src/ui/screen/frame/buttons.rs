@@ -6,10 +6,9 @@ use ratatui::{buffer::Buffer, layout::Rect, text::Span};
 
 use super::{Context, mouse::Target};
 use crate::ui::screen::kit::{
+    RowWriter, Theme,
     outline::Outline,
-    row_writer::RowWriter,
     text::{self, cells},
-    theme::Theme,
 };
 
 /// The status line of a menu that has lost its selected entry.

@@ -4,7 +4,7 @@ use ratatui::text::{Line, Span};
 
 use crate::{
     cluster::url_login,
-    ui::screen::kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
+    ui::screen::kit::{Panel, RowWriter, Theme, text},
 };
 
 const NUMBER_WIDTH: usize = 4;

@@ -21,7 +21,7 @@ use crate::{
         steps::Request,
     },
     runtime::ssh::host_keys::EntryLocation,
-    ui::screen::kit::{scroll::Scroll, theme::Appearance},
+    ui::screen::kit::{Appearance, scroll::Scroll},
 };
 
 /// What the front end knows of a run before its first event. Pages ask [`Context::machines`].

@@ -7,12 +7,11 @@ pub mod focus;
 pub(crate) mod view;
 
 pub(crate) use self::driver::FormDriver;
-use self::{controls::Controls, focus::Focus};
 use super::{
-    Context,
+    Context, Controls, Focus,
     page::{Effects, Folder},
 };
-use crate::ui::screen::kit::field::Field;
+use crate::ui::screen::kit::Field;
 
 pub(crate) trait Form<S: Folder> {
     /// Names a field, a list entry or a button of this page.

@@ -6,7 +6,7 @@ use std::{cell::RefCell, time::Duration};
 use ratatui::layout::{Position, Rect};
 
 use super::{Context, Overlay, PageId};
-use crate::ui::screen::kit::keymap::Command;
+use crate::ui::screen::kit::Command;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Target {

@@ -5,9 +5,7 @@ use ratatui::{buffer::Buffer, text::Line};
 use super::{Context, Effect, Question, StepStatus, breadcrumbs, form::FormDriver};
 use crate::{
     event::Step,
-    ui::screen::kit::{
-        key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
-    },
+    ui::screen::kit::{Command, KeyHint, Parts, RowWriter, Theme},
 };
 
 /// The state that the pages of one folder share. It names that folder's jobs and dialogs.

@@ -4,7 +4,7 @@ use ratatui::text::{Line, Span};
 
 use crate::{
     logic::training::lesson::Block,
-    ui::screen::kit::{row_writer::RowWriter, text, theme::Theme},
+    ui::screen::kit::{RowWriter, Theme, text},
 };
 
 /// Writes the blocks, with a blank line between them.

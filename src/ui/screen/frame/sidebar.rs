@@ -2,7 +2,7 @@
 
 use crate::{
     cluster::quorum,
-    ui::screen::kit::{row_writer::RowWriter, text},
+    ui::screen::kit::{RowWriter, text},
 };
 
 pub(crate) fn paragraphs(writer: &mut RowWriter<'_>, lines: &[String]) {

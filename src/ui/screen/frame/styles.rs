@@ -3,7 +3,7 @@
 use ratatui::{style::Style, text::Span};
 
 use super::StepStatus;
-use crate::{logic::run_view::cluster::ClusterHealth, pki::Verdict, ui::screen::kit::theme::Theme};
+use crate::{logic::run_view::cluster::ClusterHealth, pki::Verdict, ui::screen::kit::Theme};
 
 impl Theme {
     pub(crate) fn health(&self, health: ClusterHealth) -> Style {

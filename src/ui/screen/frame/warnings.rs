@@ -4,7 +4,7 @@ use ratatui::text::Line;
 
 use crate::{
     event::{Finding, Severity, words::count},
-    ui::screen::kit::{text, theme::Theme},
+    ui::screen::kit::{Theme, text},
 };
 
 /// Wraps as many whole warnings as fit into `max_rows`, with `label` before the first. A last line

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use itertools::Itertools;
 
-use super::keymap::{Command, key_of};
+use super::{Command, keymap::key_of};
 
 /// A group of enabled commands with a shared label.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! The controls of a page or dialog, by position, and where each key moves the focus among them.
 
-use super::keymap::Command;
+use super::Command;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Control {

@@ -8,9 +8,8 @@ use ratatui::{
 };
 
 use super::{
-    row_writer::RowWriter,
+    RowWriter, Theme,
     text::{self, cells},
-    theme::Theme,
 };
 
 /// The rows that the frame takes.

@@ -8,10 +8,8 @@ use std::{
 use ratatui::{buffer::Buffer, layout::Rect, text::Line};
 
 use super::{
-    field::Field,
-    row_writer::RowWriter,
+    Field, RowWriter, Theme,
     text::{self, cells},
-    theme::Theme,
 };
 
 /// How far a page key scrolls before the overlay has been drawn, in rows.

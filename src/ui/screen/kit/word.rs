@@ -3,7 +3,7 @@
 
 use std::{fmt, time::Duration};
 
-use super::keymap::Command;
+use super::Command;
 
 /// After a pause this long, the next character begins a new word.
 const PAUSE: Duration = Duration::from_millis(1500);

@@ -16,7 +16,7 @@ use crate::{
             Context, PageId,
             additions::{Additions, Disturbance, FaultStage, PlannedFault},
         },
-        kit::{key_hint::KeyHint, keymap::Command},
+        kit::{Command, KeyHint},
         run::{
             self, Pacing,
             pages::{

@@ -26,7 +26,7 @@ pub enum LabJob {
     /// Set up, check or clean up an exercise; responds with [`LabResult::Exercise`].
     Exercise(Box<ExerciseJob>),
     /// Run a read-only script that answers a prediction; responds with [`LabResult::Observed`].
-    Observe { node: MemberName, script: Script },
+    Observe { node: MemberName, script: Box<Script> },
     /// Write a report of this run; responds with [`LabResult::ReportWritten`].
     Report,
     /// Put the name into a saved report; responds with [`LabResult::ReportWritten`].

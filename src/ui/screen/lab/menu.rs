@@ -11,7 +11,7 @@ use crate::{
     event::{Intent, words::capitalize},
     logic::run_view::cluster::ClusterHealth,
     ui::screen::{
-        cluster::pages::cluster::{Cluster, choices::ClusterAction},
+        cluster::pages::cluster::{Cluster, ClusterAction},
         frame::{
             Context, Destination, EntryId, Exit, PageId,
             additions::{AddedEntry, Disturbance, Place},

@@ -24,7 +24,7 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{Context, PageId, Source},
-        kit::{key_hint::KeyHint, keymap::Command},
+        kit::{Command, KeyHint},
         run::pages::guided::Guided,
     },
 };

@@ -10,9 +10,7 @@ use crate::{
             dialog::{Input, shared::SharedDialog},
         },
         kit::{
-            field::Field,
-            key_hint::KeyHint,
-            keymap::Command,
+            Command, Field, KeyHint,
             outline::{Control, Outline},
         },
         lab::LabDialog,

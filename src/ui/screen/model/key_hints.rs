@@ -5,8 +5,8 @@ use super::pages::page;
 use crate::ui::screen::{
     Context, Model, Overlay,
     kit::{
-        key_hint::KeyHint,
-        keymap::{Command, KeyBinding, key_of},
+        Command, KeyHint,
+        keymap::{KeyBinding, key_of},
         outline::{Control, Outline},
     },
     lab::{additions, predictions},

@@ -4,7 +4,7 @@ use super::pages::page;
 use crate::ui::screen::{
     Model, Overlay, PageId,
     cluster::live,
-    kit::keymap::{Command, KEYS},
+    kit::{Command, keymap::KEYS},
     replay,
 };
 

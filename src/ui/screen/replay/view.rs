@@ -13,10 +13,8 @@ use crate::{
     ui::screen::{
         frame::{Context, StepStatus, mouse::Target},
         kit::{
-            panel::Panel,
-            row_writer::RowWriter,
+            Panel, RowWriter, Theme,
             text::{self, cells},
-            theme::Theme,
         },
     },
 };

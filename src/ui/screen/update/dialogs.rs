@@ -12,7 +12,7 @@ use crate::{
             Choice, Exit,
             dialog::{Answer, Input, shared::SharedDialog},
         },
-        kit::keymap::Command,
+        kit::Command,
         model::{
             Effect, Model,
             dialogs::{Dialog, OpenDialog},

@@ -7,8 +7,9 @@ use super::{on_command, pager, words};
 use crate::ui::screen::{
     Exit, Model, RunCommand,
     kit::{
+        Command,
         field::{edit_for, typed_char},
-        keymap::{Command, command_for, is_kept_from_shell, is_shell_prefix},
+        keymap::{command_for, is_kept_from_shell, is_shell_prefix},
         outline::Control,
         word::Word,
     },

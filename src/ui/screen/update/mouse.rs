@@ -9,11 +9,7 @@ use super::{keys, pager, replay};
 use crate::ui::screen::{
     Model,
     frame::{dialog::ChoiceKind, mouse::Target},
-    kit::{
-        keymap::{Command, key_of},
-        outline::Control,
-        word::Word,
-    },
+    kit::{Command, keymap::key_of, outline::Control, word::Word},
     model::{Effect, pages::page, widen},
 };
 

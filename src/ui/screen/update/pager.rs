@@ -7,8 +7,8 @@ use crate::{
     ui::screen::{
         Model, Overlay,
         kit::{
-            field::{Field, typed_char},
-            keymap::Command,
+            Command, Field,
+            field::typed_char,
             scroll::{Direction, Scroll},
         },
     },

@@ -10,7 +10,7 @@ use crate::{
     runtime::history::{chapters::Chapter, timeline::Timeline},
     ui::screen::{
         frame::{Exit, RunMode},
-        kit::keymap::Command,
+        kit::Command,
         model::{Effect, Model},
         replay::{SEEK_STEP_MS, SeekResult, State, StateUpdate},
     },

@@ -7,7 +7,8 @@ use super::{keys, on_command, pager, paste};
 use crate::ui::screen::{
     Model, PageId,
     kit::{
-        keymap::{Command, command_for_char},
+        Command,
+        keymap::command_for_char,
         outline::{Control, Outline},
         word::Word,
     },

@@ -11,11 +11,8 @@ use crate::ui::screen::{
     Model,
     frame::{Choice, DialogView, dialog::MAX_WIDTH, mouse::Target},
     kit::{
-        field::{self, Field},
-        panel::Panel,
-        row_writer::RowWriter,
+        Field, Panel, RowWriter, Theme, field,
         text::{self, cells},
-        theme::Theme,
     },
     model::dialogs::OpenDialog,
 };

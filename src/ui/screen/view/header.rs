@@ -17,10 +17,8 @@ use crate::{
             live::{folder, health},
         },
         kit::{
-            layout::Parts,
-            row_writer::RowWriter,
+            Parts, RowWriter, Theme,
             text::{self, cells},
-            theme::Theme,
         },
         replay,
         run::hand_over,

@@ -12,11 +12,10 @@ use crate::ui::screen::{
     cluster::pages::cluster::Outlook,
     frame::PageId,
     kit::{
+        Panel, RowWriter, Theme,
         layout::split_top,
-        panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
-        row_writer::RowWriter,
+        panel::{FRAME_COLUMNS, FRAME_ROWS},
         text::{self, cells},
-        theme::Theme,
     },
     lab::{additions, predictions},
     model::pages::page,

@@ -12,12 +12,11 @@ use crate::{
     ui::screen::{
         Model,
         kit::{
-            keymap::{Command, KEYS},
+            Command, Panel, RowWriter, Theme,
+            keymap::KEYS,
             layout::split_bottom,
-            panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
-            row_writer::RowWriter,
+            panel::{FRAME_COLUMNS, FRAME_ROWS},
             text::{self, cells},
-            theme::Theme,
         },
         model::{key_hints, pages::page},
     },

@@ -13,11 +13,8 @@ use crate::ui::screen::{
     frame::{Source, mouse::Target},
     key_hints,
     kit::{
-        keymap::Command,
-        layout::Parts,
-        row_writer::RowWriter,
+        Command, Parts, RowWriter, Theme,
         text::{self, cells},
-        theme::Theme,
     },
     status_line,
 };

@@ -10,11 +10,10 @@ use crate::ui::screen::{
     Model,
     frame::Question,
     kit::{
-        layout::{MIN_WIDTH_FOR_SIDEBAR, Parts, split_right, split_top},
-        panel::{FRAME_ROWS, Panel},
-        row_writer::RowWriter,
+        Panel, Parts, RowWriter, Theme,
+        layout::{MIN_WIDTH_FOR_SIDEBAR, split_right, split_top},
+        panel::FRAME_ROWS,
         text::cells,
-        theme::Theme,
     },
     model::pages::page,
 };

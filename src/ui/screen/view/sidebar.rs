@@ -5,13 +5,7 @@ use ratatui::{buffer::Buffer, layout::Rect};
 
 use crate::ui::screen::{
     Model, Overlay, PageId,
-    kit::{
-        layout::split_top,
-        panel::{FRAME_ROWS, Panel},
-        row_writer::RowWriter,
-        text::cells,
-        theme::Theme,
-    },
+    kit::{Panel, RowWriter, Theme, layout::split_top, panel::FRAME_ROWS, text::cells},
     model::pages::page,
     run::widgets::{cluster_panel, lesson},
     wizard::widgets::sketch,

@@ -19,13 +19,10 @@ use crate::{
             live::backups::{self, BackupJob, BackupReport},
         },
         frame::{
-            Context, Destination, Exit, Form, JobError, Overlay, Page, PageId, Question,
-            form::{controls::Controls, focus::Focus},
-            prose,
+            Context, Controls, Destination, Exit, Focus, Form, JobError, Overlay, Page, PageId,
+            Question, prose,
         },
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
-        },
+        kit::{Command, KeyHint, Parts, RowWriter, Theme},
         run::widgets::lesson as lesson_view,
     },
 };

@@ -12,13 +12,10 @@ use crate::{
             operations,
         },
         frame::{
-            Context, Destination, Exit, Form, Page, PageId, Question,
-            form::{controls::Controls, focus::Focus, view::FormView},
+            Context, Controls, Destination, Exit, Focus, Form, FormView, Page, PageId, Question,
             sidebar,
         },
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
-        },
+        kit::{Command, KeyHint, Parts, RowWriter, Theme},
     },
 };
 

@@ -1,7 +1,7 @@
 //! The Cluster page: current health and available actions.
 
 mod charts;
-pub(crate) mod choices;
+mod choices;
 pub mod failure;
 mod headline;
 mod problem;
@@ -30,14 +30,10 @@ use crate::{
             },
         },
         frame::{
-            Context, Destination, Exit, Form, JobError, OpenedFrom, Overlay, Page, PageId,
-            Question, ReplaySource, buttons,
-            form::{controls::Controls, focus::Focus},
-            sidebar,
+            Context, Controls, Destination, Exit, Focus, Form, JobError, OpenedFrom, Overlay, Page,
+            PageId, Question, ReplaySource, buttons, sidebar,
         },
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
-        },
+        kit::{Command, KeyHint, Parts, RowWriter, Theme},
         run::polls,
     },
 };

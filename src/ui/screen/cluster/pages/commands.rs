@@ -13,14 +13,9 @@ use crate::{
     ui::screen::{
         cluster::{Effect, Live},
         frame::{
-            Context, Destination, Exit, Form, Page, PageId, StepStatus,
-            form::{controls::Controls, focus::Focus},
-            sidebar,
+            Context, Controls, Destination, Exit, Focus, Form, Page, PageId, StepStatus, sidebar,
         },
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter,
-            text, theme::Theme,
-        },
+        kit::{Command, KeyHint, Panel, Parts, RowWriter, Theme, text},
     },
 };
 

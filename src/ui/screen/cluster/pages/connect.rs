@@ -17,14 +17,10 @@ use crate::{
     ui::screen::{
         cluster::{ClusterDialog, ClusterJob, Effect, Live, edits, fixes, live::applications},
         frame::{
-            Context, Destination, Exit, Form, JobError, Overlay, Page, PageId, Question,
-            form::{controls::Controls, focus::Focus},
-            sidebar,
+            Context, Controls, Destination, Exit, Focus, Form, JobError, Overlay, Page, PageId,
+            Question, sidebar,
         },
-        kit::{
-            field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
-            text, theme::Theme,
-        },
+        kit::{Command, Field, KeyHint, Parts, RowWriter, Theme, text},
         run::kubernetes,
     },
 };

@@ -24,14 +24,10 @@ use crate::{
             edits::{EditKind, NewMember, NewMemberError},
         },
         frame::{
-            Context, Destination, Exit, Form, JobError, Page, PageId, Question,
-            form::{controls::Controls, focus::Focus},
+            Context, Controls, Destination, Exit, Focus, Form, JobError, Page, PageId, Question,
             sidebar,
         },
-        kit::{
-            field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
-            theme::Theme,
-        },
+        kit::{Command, Field, KeyHint, Parts, RowWriter, Theme},
     },
 };
 

@@ -3,7 +3,7 @@
 use crate::ui::screen::{
     cluster::Live,
     frame::Context,
-    kit::{row_writer::RowWriter, theme::Theme},
+    kit::{RowWriter, Theme},
     run::widgets::{member_table, picture},
 };
 

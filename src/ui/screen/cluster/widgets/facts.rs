@@ -29,9 +29,9 @@ use crate::{
         },
         frame::Context,
         kit::{
-            panel::{FRAME_ROWS, Panel},
+            Panel, Theme,
+            panel::FRAME_ROWS,
             text::{self, cells},
-            theme::Theme,
         },
         run::polls,
     },

@@ -9,7 +9,7 @@ use crate::{
     ui::screen::{
         cluster::{Live, live::journal},
         frame::{Context, Overlay, names},
-        kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
+        kit::{Panel, RowWriter, Theme, text},
     },
 };
 

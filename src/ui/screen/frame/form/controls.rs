@@ -1,9 +1,12 @@
 //! What a page offers now: its fields, its list and its buttons, each under the page's own ID.
 
-use super::focus::{Focus, Slot};
-use crate::ui::screen::kit::{
-    keymap::Command,
-    outline::{Control, Outline, Picker},
+use super::focus::Slot;
+use crate::ui::screen::{
+    frame::Focus,
+    kit::{
+        Command,
+        outline::{Control, Outline, Picker},
+    },
 };
 
 /// Built in reading order, with the buttons last.

@@ -9,8 +9,7 @@ use crate::ui::screen::{
         page::{Effects, Folder},
     },
     kit::{
-        field::Field,
-        keymap::Command,
+        Command, Field,
         outline::{Control, Outline},
     },
 };

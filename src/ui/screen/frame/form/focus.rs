@@ -3,7 +3,7 @@
 
 use std::cell::{Ref, RefCell, RefMut};
 
-use crate::ui::screen::kit::keymap::Command;
+use crate::ui::screen::kit::Command;
 
 /// Identifies a control: by the page's ID, or by the key that a button stands for.
 #[derive(Clone, Debug, PartialEq, Eq)]

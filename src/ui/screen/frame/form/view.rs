@@ -6,16 +6,12 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::controls::Controls;
 use crate::ui::screen::{
-    frame::{Context, Form, mouse::Target, page::Folder},
+    frame::{Context, Controls, Form, mouse::Target, page::Folder},
     kit::{
-        field::{self, Field},
+        Field, Panel, RowWriter, Theme, field,
         outline::Control,
-        panel::Panel,
-        row_writer::RowWriter,
         text::{self, cells},
-        theme::Theme,
     },
 };
 

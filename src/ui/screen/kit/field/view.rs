@@ -2,8 +2,7 @@
 
 use ratatui::text::Span;
 
-use super::Field;
-use crate::ui::screen::kit::{text, theme::Theme};
+use crate::ui::screen::kit::{Field, Theme, text};
 
 /// Renders a field exactly `cells` wide, including at least one cell of padding. A default is dim.
 pub(crate) fn render(

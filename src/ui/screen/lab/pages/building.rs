@@ -9,14 +9,8 @@ use ratatui::buffer::Buffer;
 use crate::{
     cluster::quorum,
     ui::screen::{
-        frame::{
-            Context, Exit, Form, JobError, Page, StepStatus,
-            form::{controls::Controls, focus::Focus},
-            sidebar,
-        },
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
-        },
+        frame::{Context, Controls, Exit, Focus, Form, JobError, Page, StepStatus, sidebar},
+        kit::{Command, KeyHint, Parts, RowWriter, Theme},
         lab::{Effect, LabState},
     },
 };

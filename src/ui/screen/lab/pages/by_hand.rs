@@ -49,16 +49,12 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{
-            Context, Destination, Exit, HandOver, Page, PageId, StepStatus, breadcrumbs,
-            dialog::shared::SharedDialog, form::focus::Focus,
+            Context, Destination, Exit, Focus, HandOver, Page, PageId, StepStatus, breadcrumbs,
+            dialog::shared::SharedDialog,
         },
         kit::{
-            key_hint::KeyHint,
-            keymap::Command,
-            layout::{MIN_WIDTH_FOR_SIDEBAR, Parts},
+            Command, KeyHint, Parts, RowWriter, Theme, layout::MIN_WIDTH_FOR_SIDEBAR,
             panel::FRAME_COLUMNS,
-            row_writer::RowWriter,
-            theme::Theme,
         },
         lab::{
             Effect, LabState,

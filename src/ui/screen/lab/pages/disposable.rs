@@ -4,15 +4,8 @@
 use ratatui::buffer::Buffer;
 
 use crate::ui::screen::{
-    frame::{
-        Context, Exit, Form, Page, StepStatus,
-        form::{controls::Controls, focus::Focus},
-        sidebar,
-    },
-    kit::{
-        key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter,
-        text, theme::Theme,
-    },
+    frame::{Context, Controls, Exit, Focus, Form, Page, StepStatus, sidebar},
+    kit::{Command, KeyHint, Panel, Parts, RowWriter, Theme, text},
     lab::{Effect, LabDialog, LabState},
 };
 

@@ -19,13 +19,9 @@ use crate::{
     runtime::engine::{DrillStep, RunCommand},
     ui::screen::{
         frame::{
-            Context, Destination, Exit, Form, Page, PageId, StepStatus,
-            form::{controls::Controls, focus::Focus},
-            prose,
+            Context, Controls, Destination, Exit, Focus, Form, Page, PageId, StepStatus, prose,
         },
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
-        },
+        kit::{Command, KeyHint, Parts, RowWriter, Theme},
         lab::{Effect, LabDialog, LabState},
         run::polls,
     },

@@ -10,14 +10,8 @@ use self::entry::{Entry, Section, entries, next};
 use crate::{
     logic::{record::prediction::AskedQuestion, training::exercise::Exercise},
     ui::screen::{
-        frame::{
-            Context, Destination, Exit, Form, Page, PageId,
-            form::{controls::Controls, focus::Focus},
-            sidebar,
-        },
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
-        },
+        frame::{Context, Controls, Destination, Exit, Focus, Form, Page, PageId, sidebar},
+        kit::{Command, KeyHint, Parts, RowWriter, Theme},
         lab::{
             Effect, LabDialog, LabJob, LabState,
             exercise::{

@@ -34,7 +34,7 @@ pub(super) fn advance(cx: &Context, lab: &mut LabState) -> Option<Effect> {
                 let node = node.plan.name.clone();
                 let script = script(text, cx.run.nodes.len());
                 lab.predicting = State::Observing;
-                return Some(Effect::Job(LabJob::Observe { node, script }));
+                return Some(Effect::Job(LabJob::Observe { node, script: Box::new(script) }));
             }
             None if has_later_step_begun(cx, asked.step) => unobserved(OVERTAKEN),
             None if cx.running() => return None,

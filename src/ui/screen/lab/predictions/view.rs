@@ -10,7 +10,7 @@ use crate::{
     logic::run_view::predictions::Prediction,
     ui::screen::{
         frame::{Context, mouse::Target},
-        kit::{keymap::Command, row_writer::RowWriter, text, theme::Theme},
+        kit::{Command, RowWriter, Theme, text},
         lab::{LabState, predictions},
     },
 };

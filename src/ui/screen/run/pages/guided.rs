@@ -18,13 +18,10 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{
-            Context, Destination, Form, HandOver, Overlay, Page, PageId, StepStatus, breadcrumbs,
-            dialog::shared::SharedDialog,
-            form::{controls::Controls, focus::Focus},
+            Context, Controls, Destination, Focus, Form, HandOver, Overlay, Page, PageId,
+            StepStatus, breadcrumbs, dialog::shared::SharedDialog,
         },
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
-        },
+        kit::{Command, KeyHint, Parts, RowWriter, Theme},
         run::{
             Effect, Pacing, hand_over,
             widgets::{

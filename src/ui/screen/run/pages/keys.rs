@@ -5,15 +5,8 @@ use ratatui::buffer::Buffer;
 use crate::{
     app::keys::WARNING,
     ui::screen::{
-        frame::{
-            Context, Exit, Form, Page, StepStatus,
-            form::{controls::Controls, focus::Focus},
-            sidebar,
-        },
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel, row_writer::RowWriter,
-            theme::Theme,
-        },
+        frame::{Context, Controls, Exit, Focus, Form, Page, StepStatus, sidebar},
+        kit::{Command, KeyHint, Panel, Parts, RowWriter, Theme},
         run::{Effect, Pacing},
     },
 };

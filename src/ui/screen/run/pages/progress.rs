@@ -12,14 +12,10 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{
-            Context, Destination, Exit, Form, Page, PageId,
+            Context, Controls, Destination, Exit, Focus, Form, Page, PageId,
             dialog::shared::SharedDialog,
-            form::{controls::Controls, focus::Focus},
         },
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, text,
-            theme::Theme,
-        },
+        kit::{Command, KeyHint, Parts, RowWriter, Theme, text},
         run::{
             Effect, Pacing,
             widgets::{lesson, progress, step_words},

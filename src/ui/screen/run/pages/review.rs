@@ -18,14 +18,10 @@ use crate::{
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{
-            BottomPane, Context, Destination, Exit, Form, HandOver, JobError, Overlay, Page,
-            PageId, Question, RunMode,
-            form::{controls::Controls, focus::Focus},
-            sidebar,
+            BottomPane, Context, Controls, Destination, Exit, Focus, Form, HandOver, JobError,
+            Overlay, Page, PageId, Question, RunMode, sidebar,
         },
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
-        },
+        kit::{Command, KeyHint, Parts, RowWriter, Theme},
         run::{Effect, Pacing, RunDialog, RunJob, problems::replaceable_node, widgets::diffs},
     },
 };

@@ -3,19 +3,8 @@
 use ratatui::buffer::Buffer;
 
 use crate::ui::screen::{
-    frame::{
-        Context, Exit, Form, Page, StepStatus, cluster_file,
-        form::{controls::Controls, focus::Focus},
-        sidebar,
-    },
-    kit::{
-        key_hint::KeyHint,
-        keymap::Command,
-        layout::Parts,
-        panel::{Emphasis, Panel},
-        row_writer::RowWriter,
-        theme::Theme,
-    },
+    frame::{Context, Controls, Exit, Focus, Form, Page, StepStatus, cluster_file, sidebar},
+    kit::{Command, KeyHint, Panel, Parts, RowWriter, Theme, panel::Emphasis},
     run::{Effect, Pacing},
 };
 

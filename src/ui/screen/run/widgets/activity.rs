@@ -17,7 +17,7 @@ use crate::{
     logic::script::task_name,
     ui::screen::{
         frame::{Context, names},
-        kit::{panel::Panel, text, theme::Theme},
+        kit::{Panel, Theme, text},
     },
 };
 

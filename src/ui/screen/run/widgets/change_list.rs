@@ -16,9 +16,9 @@ use crate::{
     ui::screen::{
         frame::{Context, StepStatus},
         kit::{
-            panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
+            Panel, Theme,
+            panel::{FRAME_COLUMNS, FRAME_ROWS},
             text::{self, cells},
-            theme::Theme,
         },
     },
 };

@@ -5,7 +5,7 @@ use ratatui::{buffer::Buffer, layout::Rect};
 use super::picture;
 use crate::ui::screen::{
     frame::Context,
-    kit::{panel::Panel, theme::Theme},
+    kit::{Panel, Theme},
 };
 
 /// The height at which a panel of this width gives a round picture.

@@ -10,7 +10,7 @@ use crate::{
     logic::script::layout,
     ui::screen::{
         frame::Context,
-        kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
+        kit::{Panel, RowWriter, Theme, text},
     },
 };
 

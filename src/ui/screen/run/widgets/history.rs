@@ -10,10 +10,9 @@ use crate::{
     ui::screen::{
         frame::{Context, names},
         kit::{
-            panel::{FRAME_ROWS, Panel},
-            row_writer::RowWriter,
+            Panel, RowWriter, Theme,
+            panel::FRAME_ROWS,
             text::{self, cells},
-            theme::Theme,
         },
     },
 };

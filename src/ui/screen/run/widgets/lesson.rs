@@ -16,7 +16,7 @@ use crate::{
     },
     ui::screen::{
         frame::{Context, Overlay, prose},
-        kit::{row_writer::RowWriter, theme::Theme},
+        kit::{RowWriter, Theme},
     },
 };
 

@@ -3,7 +3,7 @@
 use super::activity;
 use crate::ui::screen::{
     frame::{Context, Overlay},
-    kit::{panel::Panel, row_writer::RowWriter, scroll::Scroll, text, theme::Theme},
+    kit::{Panel, RowWriter, Theme, scroll::Scroll, text},
     run::polls,
 };
 

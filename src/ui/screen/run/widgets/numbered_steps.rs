@@ -5,7 +5,7 @@ use ratatui::text::{Line, Span};
 use super::lesson;
 use crate::{
     logic::training::lesson::Block,
-    ui::screen::kit::{row_writer::RowWriter, theme::Theme},
+    ui::screen::kit::{RowWriter, Theme},
 };
 
 /// The column of the summaries and the reasons.

@@ -9,7 +9,7 @@ use crate::{
     logic::script::layout,
     ui::screen::{
         frame::Context,
-        kit::{row_writer::RowWriter, theme::Theme},
+        kit::{RowWriter, Theme},
     },
 };
 

@@ -15,7 +15,7 @@ use crate::{
     logic::run_view::cluster::{ClusterHealth, ClusterState, Member, MemberState, Role},
     ui::screen::{
         frame::{Context, names},
-        kit::{row_writer::RowWriter, text, theme::Theme},
+        kit::{RowWriter, Theme, text},
     },
 };
 

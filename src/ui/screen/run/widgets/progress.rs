@@ -20,10 +20,9 @@ use crate::{
     ui::screen::{
         frame::Context,
         kit::{
+            Panel, RowWriter, Theme,
             layout::{HEADER_ROWS, split_bottom, split_right, split_top},
-            panel::{FRAME_ROWS, Panel},
-            row_writer::RowWriter,
-            theme::Theme,
+            panel::FRAME_ROWS,
         },
     },
 };

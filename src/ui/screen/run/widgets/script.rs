@@ -6,7 +6,7 @@ use crate::{
     event::{Step, TaskPlan, state::TaskState},
     ui::screen::{
         frame::{Context, PageId},
-        kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
+        kit::{Panel, RowWriter, Theme, text},
     },
 };
 

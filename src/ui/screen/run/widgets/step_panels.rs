@@ -21,11 +21,10 @@ use crate::{
     ui::screen::{
         frame::{Context, mouse::Target, names},
         kit::{
+            Panel, RowWriter, Theme,
             layout::{split_left, split_right, split_top},
-            panel::{Emphasis, FRAME_ROWS, Panel},
-            row_writer::RowWriter,
+            panel::{Emphasis, FRAME_ROWS},
             text::{self, cells},
-            theme::Theme,
         },
     },
 };

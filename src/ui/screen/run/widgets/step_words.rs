@@ -10,7 +10,7 @@ use crate::{
     },
     ui::screen::{
         frame::Context,
-        kit::{text, theme::Theme},
+        kit::{Theme, text},
     },
 };
 

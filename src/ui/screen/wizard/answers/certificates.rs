@@ -17,7 +17,7 @@ use crate::{
     pki::{Check, Need, Verdict, sort::Column},
     ui::screen::{
         frame::{Context, JobError},
-        kit::field::Field,
+        kit::Field,
         wizard::{Answers, Effect, WizardJob},
     },
 };

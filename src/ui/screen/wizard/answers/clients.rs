@@ -10,7 +10,7 @@ use crate::{
         firewall::{FirewallPolicy, Network},
     },
     logic::survey::firewall::Firewall,
-    ui::screen::{frame::addresses, kit::field::Field, wizard::Answers},
+    ui::screen::{frame::addresses, kit::Field, wizard::Answers},
 };
 
 #[derive(Clone, Debug, Default)]

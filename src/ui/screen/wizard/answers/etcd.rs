@@ -1,7 +1,7 @@
 //! State of the wizard's etcd page: the cluster settings, the machines' surveys, and the predicted
 //! IDs.
 
-pub(crate) mod machines;
+mod machines;
 pub mod purpose;
 mod setting;
 mod stored;
@@ -26,7 +26,7 @@ use crate::{
     logic::{side_ports, spec::Application, steps::verify::history::AUTO_COMPACTION},
     ui::screen::{
         frame::{Context, Destination, PageId},
-        kit::field::Field,
+        kit::Field,
         wizard::{Answers, Effect, Outcome, WizardDialog, WizardJob},
     },
 };

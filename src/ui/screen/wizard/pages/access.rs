@@ -6,15 +6,8 @@ mod view;
 use ratatui::buffer::Buffer;
 
 use crate::ui::screen::{
-    frame::{
-        Context, Destination, Exit, Form, Page, PageId, Question,
-        form::{controls::Controls, focus::Focus},
-        sidebar,
-    },
-    kit::{
-        field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
-        theme::Theme,
-    },
+    frame::{Context, Controls, Destination, Exit, Focus, Form, Page, PageId, Question, sidebar},
+    kit::{Command, Field, KeyHint, Parts, RowWriter, Theme},
     wizard::{
         Answers, Effect,
         answers::access::{self, Phase, keys, login, rows, secrets},

@@ -11,15 +11,8 @@ use ratatui::buffer::Buffer;
 use crate::{
     runtime::fetch::search::{SearchRequest, SearchResult},
     ui::screen::{
-        frame::{
-            Context, Exit, Form, Overlay, Page, Question,
-            form::{controls::Controls, focus::Focus, view::FormView},
-            sidebar,
-        },
-        kit::{
-            field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
-            theme::Theme,
-        },
+        frame::{Context, Controls, Exit, Focus, Form, FormView, Overlay, Page, Question, sidebar},
+        kit::{Command, Field, KeyHint, Parts, RowWriter, Theme},
         wizard::{
             Answers, Effect,
             answers::certificates::{self, Folder, Origin, View, on_nodes},

@@ -8,15 +8,8 @@ use ratatui::buffer::Buffer;
 use crate::{
     cluster::{CLIENT_PORT, file::edit::list_items},
     ui::screen::{
-        frame::{
-            Context, Destination, Exit, Form, Page, Question,
-            form::{controls::Controls, focus::Focus},
-            sidebar,
-        },
-        kit::{
-            field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
-            theme::Theme,
-        },
+        frame::{Context, Controls, Destination, Exit, Focus, Form, Page, Question, sidebar},
+        kit::{Command, Field, KeyHint, Parts, RowWriter, Theme},
         wizard::{
             Answers, Effect,
             answers::{clients, etcd},

@@ -9,16 +9,9 @@ use crate::{
     logic::connect::profile::Profile,
     ui::screen::{
         frame::{
-            Context, Destination, Exit, Form, Page, PageId, Question,
-            form::{controls::Controls, focus::Focus, view::FormView},
+            Context, Controls, Destination, Exit, Focus, Form, FormView, Page, PageId, Question,
         },
-        kit::{
-            key_hint::KeyHint,
-            keymap::Command,
-            layout::{MIN_WIDTH_FOR_SIDEBAR, Parts},
-            row_writer::RowWriter,
-            theme::Theme,
-        },
+        kit::{Command, KeyHint, Parts, RowWriter, Theme, layout::MIN_WIDTH_FOR_SIDEBAR},
         wizard::{
             Answers, Effect,
             answers::{

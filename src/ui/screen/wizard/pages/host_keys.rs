@@ -8,14 +8,8 @@ use crate::{
     event::words::number,
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey},
     ui::screen::{
-        frame::{
-            Context, Destination, Exit, Form, Page, Question,
-            form::{controls::Controls, focus::Focus},
-            sidebar,
-        },
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
-        },
+        frame::{Context, Controls, Destination, Exit, Focus, Form, Page, Question, sidebar},
+        kit::{Command, KeyHint, Parts, RowWriter, Theme},
         wizard::{
             Answers, Effect, WizardDialog,
             answers::access::{self, keys, pasted_keys, rows},

@@ -15,13 +15,9 @@ use crate::{
     logic::machine_list::parse_machine,
     ui::screen::{
         frame::{
-            Context, Destination, Exit, Form, Page, PageId, Question, StepStatus,
-            form::{controls::Controls, focus::Focus},
+            Context, Controls, Destination, Exit, Focus, Form, Page, PageId, Question, StepStatus,
         },
-        kit::{
-            field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
-            theme::Theme,
-        },
+        kit::{Command, Field, KeyHint, Parts, RowWriter, Theme},
         wizard::{Answers, Effect, WizardJob},
     },
 };

@@ -10,15 +10,8 @@ use crate::{
     event::words::number,
     logic::machine_list::{self, MachineList, Part},
     ui::screen::{
-        frame::{
-            Context, Destination, Exit, Form, Page, Question,
-            form::{controls::Controls, focus::Focus},
-            sidebar,
-        },
-        kit::{
-            field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter,
-            theme::Theme,
-        },
+        frame::{Context, Controls, Destination, Exit, Focus, Form, Page, Question, sidebar},
+        kit::{Command, Field, KeyHint, Parts, RowWriter, Theme},
         wizard::{
             Answers, Effect, WizardDialog,
             answers::nodes::{self, Row, RowId},

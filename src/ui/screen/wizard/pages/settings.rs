@@ -8,14 +8,10 @@ use crate::{
     cluster::{backup::BackupPolicy, releases},
     ui::screen::{
         frame::{
-            Context, Destination, Exit, Form, Page, PageId, Question,
-            form::{controls::Controls, focus::Focus, view::FormView},
+            Context, Controls, Destination, Exit, Focus, Form, FormView, Page, PageId, Question,
             sidebar,
         },
-        kit::{
-            field::Field, key_hint::KeyHint, keymap::Command, layout::Parts, panel::Panel,
-            row_writer::RowWriter, theme::Theme,
-        },
+        kit::{Command, Field, KeyHint, Panel, Parts, RowWriter, Theme},
         wizard::{
             Answers, Effect,
             answers::{

@@ -14,13 +14,9 @@ use crate::{
     runtime::practice::{self, Check},
     ui::screen::{
         frame::{
-            Context, Destination, Exit, Form, Page, PageId, StepStatus,
-            form::{controls::Controls, focus::Focus},
-            sidebar,
+            Context, Controls, Destination, Exit, Focus, Form, Page, PageId, StepStatus, sidebar,
         },
-        kit::{
-            key_hint::KeyHint, keymap::Command, layout::Parts, row_writer::RowWriter, theme::Theme,
-        },
+        kit::{Command, KeyHint, Parts, RowWriter, Theme},
         wizard::{Answers, Effect, Outcome, WizardDialog, answers::draft::Draft},
     },
 };

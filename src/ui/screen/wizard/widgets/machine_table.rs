@@ -8,10 +8,9 @@ use ratatui::{
 use crate::ui::screen::{
     frame::names,
     kit::{
-        panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
-        row_writer::RowWriter,
+        Panel, RowWriter, Theme,
+        panel::{FRAME_COLUMNS, FRAME_ROWS},
         text,
-        theme::Theme,
     },
 };
 

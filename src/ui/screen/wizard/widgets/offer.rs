@@ -7,7 +7,7 @@ use crate::{
     logic::survey::pem_files::KeyMatch,
     pki::{Check, Verdict},
     runtime::fetch::offer::{Offer, OfferedPair, Presence},
-    ui::screen::kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
+    ui::screen::kit::{Panel, RowWriter, Theme, text},
 };
 
 /// A longer file name is shortened, in cells.

@@ -7,7 +7,7 @@ use crate::{
     logic::run_view::cluster::{ClusterHealth, ClusterState, Member, MemberState, Role},
     ui::screen::{
         frame::Context,
-        kit::{panel::Panel, theme::Theme},
+        kit::{Panel, Theme},
         run::widgets::picture,
     },
 };

@@ -9,12 +9,11 @@ use crate::{
     logic::steps::backup::status::BackupEntry,
     ui::screen::{
         cluster::{Live, live::backups},
-        frame::{Context, Form, form::view::FormView, names},
+        frame::{Context, Form, FormView, names},
         kit::{
-            panel::{Emphasis, FRAME_COLUMNS, Panel},
-            row_writer::RowWriter,
+            Panel, RowWriter, Theme,
+            panel::{Emphasis, FRAME_COLUMNS},
             text,
-            theme::Theme,
         },
     },
 };

@@ -10,7 +10,7 @@ use crate::{
     ui::screen::{
         cluster::{Live, live::vitals::Sample, widgets::facts::LABEL_WIDTH},
         frame::Context,
-        kit::{row_writer::RowWriter, text, theme::Theme},
+        kit::{RowWriter, Theme, text},
     },
 };
 

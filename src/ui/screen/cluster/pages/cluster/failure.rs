@@ -18,8 +18,8 @@ use crate::{
             jobs::Artifact,
             live,
         },
-        frame::{Context, Destination, Exit, JobError, ReplaySource, form::controls::Controls},
-        kit::{key_hint::KeyHint, keymap::Command},
+        frame::{Context, Controls, Destination, Exit, JobError, ReplaySource},
+        kit::{Command, KeyHint},
         run::{
             polls,
             problems::{Problem, problems},

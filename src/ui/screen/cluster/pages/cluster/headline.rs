@@ -12,7 +12,7 @@ use crate::{
     ui::screen::{
         cluster::{Live, live::findings},
         frame::Context,
-        kit::{text, theme::Theme},
+        kit::{Theme, text},
         run::{
             polls,
             verification::{VerificationLevel, verification_level},

@@ -16,7 +16,7 @@ use crate::{
             live::{findings, folder, repair_options},
         },
         frame::Context,
-        kit::{text, theme::Theme},
+        kit::{Theme, text},
         run::{findings::DiagnosedFinding, polls},
     },
 };

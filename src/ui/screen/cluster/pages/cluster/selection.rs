@@ -5,8 +5,8 @@ use crate::{
     logic::steps::Operation,
     ui::screen::{
         cluster::{Effect, Live, fixes, live::health::shows_failure, operations},
-        frame::{Context, Overlay, form::controls::Controls},
-        kit::{key_hint::KeyHint, keymap::Command},
+        frame::{Context, Controls, Overlay},
+        kit::{Command, KeyHint},
         run::polls,
     },
 };

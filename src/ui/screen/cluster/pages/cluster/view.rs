@@ -25,11 +25,10 @@ use crate::{
         },
         frame::{Context, sidebar, warnings},
         kit::{
+            Panel, RowWriter, Theme,
             layout::{split_right, split_top},
-            panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS, Panel},
-            row_writer::RowWriter,
+            panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS},
             text::{self, cells},
-            theme::Theme,
         },
         run::{
             findings::DiagnosedFinding,

@@ -6,7 +6,7 @@ use super::charts::{self, Chart};
 use crate::ui::screen::{
     cluster::{Live, widgets::facts},
     frame::Context,
-    kit::{panel::Panel, row_writer::RowWriter, theme::Theme},
+    kit::{Panel, RowWriter, Theme},
     run::widgets::{history, member_table},
 };
 

@@ -17,12 +17,11 @@ use crate::{
     pki::inspect::SOON,
     ui::screen::{
         cluster::{Live, live::applications},
-        frame::{Context, form::view::FormView},
+        frame::{Context, FormView},
         kit::{
-            panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
-            row_writer::RowWriter,
+            Panel, RowWriter, Theme,
+            panel::{FRAME_COLUMNS, FRAME_ROWS},
             text,
-            theme::Theme,
         },
     },
 };

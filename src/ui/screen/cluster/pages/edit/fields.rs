@@ -12,7 +12,7 @@ use crate::{
     },
     event::{Finding, Severity},
     logic::findings::FindingId,
-    ui::screen::{cluster::edits::EditKind, frame::Context, kit::field::Field},
+    ui::screen::{cluster::edits::EditKind, frame::Context, kit::Field},
 };
 
 /// The settings whose names are completed. No other flag of etcd is the beginning of one of these.

@@ -14,13 +14,8 @@ use crate::{
     cluster::url_login,
     ui::screen::{
         cluster::{Live, edits::EditKind},
-        frame::{Context, form::view::FormView},
-        kit::{
-            panel::{FRAME_COLUMNS, Panel},
-            row_writer::RowWriter,
-            text,
-            theme::Theme,
-        },
+        frame::{Context, FormView},
+        kit::{Panel, RowWriter, Theme, panel::FRAME_COLUMNS, text},
     },
 };
 

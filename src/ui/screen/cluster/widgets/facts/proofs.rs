@@ -9,7 +9,7 @@ use crate::{
     logic::run_view::cluster::{ClusterHealth, ClusterState},
     ui::screen::{
         frame::Context,
-        kit::{text, theme::Theme},
+        kit::{Theme, text},
     },
 };
 

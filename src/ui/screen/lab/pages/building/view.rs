@@ -8,12 +8,10 @@ use crate::{
     ui::screen::{
         frame::{Context, mouse::Target},
         kit::{
-            keymap::Command,
+            Command, Panel, RowWriter, Theme,
             layout::{split_left, split_right},
-            panel::{Emphasis, Panel},
-            row_writer::RowWriter,
+            panel::Emphasis,
             text,
-            theme::Theme,
         },
         wizard::widgets::sketch,
     },

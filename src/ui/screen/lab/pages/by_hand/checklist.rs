@@ -20,7 +20,7 @@ use crate::{
     },
     ui::screen::{
         frame::Context,
-        kit::{text, theme::Theme},
+        kit::{Theme, text},
         lab::LabState,
     },
 };

@@ -8,10 +8,10 @@ use crate::{
     ui::screen::{
         frame::{Context, Page},
         kit::{
-            layout::{Extras, MIN_WIDTH_FOR_SIDEBAR, Parts, split_right, split_top},
-            panel::{FRAME_ROWS, Panel},
+            Panel, Parts, Theme,
+            layout::{Extras, MIN_WIDTH_FOR_SIDEBAR, split_right, split_top},
+            panel::FRAME_ROWS,
             text::cells,
-            theme::Theme,
         },
         lab::LabState,
         run::widgets::step_panels,

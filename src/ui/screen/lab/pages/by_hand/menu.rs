@@ -6,18 +6,10 @@ use super::{ByHand, help, mode::KeyOwner};
 use crate::{
     event::{Hint, Step, words::capitalize},
     ui::screen::{
-        frame::{
-            Context, Form, HandOver, Overlay,
-            form::{controls::Controls, focus::Focus, view::FormView},
-        },
+        frame::{Context, Controls, Focus, Form, FormView, HandOver, Overlay},
         kit::{
-            key_hint::KeyHint,
-            keymap::{Command, member_keys},
-            layout::split_bottom,
-            panel::FRAME_ROWS,
-            row_writer::RowWriter,
-            text::cells,
-            theme::Theme,
+            Command, KeyHint, RowWriter, Theme, keymap::member_keys, layout::split_bottom,
+            panel::FRAME_ROWS, text::cells,
         },
         lab::{Effect, LabState, predictions, required_work},
         run::hand_over,

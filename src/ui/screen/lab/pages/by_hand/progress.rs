@@ -15,11 +15,9 @@ use crate::{
     ui::screen::{
         frame::{Context, mouse::Target, names},
         kit::{
+            Panel, RowWriter, Theme,
             layout::{split_left, split_right, split_top},
-            panel::Panel,
-            row_writer::RowWriter,
             text::{self, cells},
-            theme::Theme,
         },
     },
 };

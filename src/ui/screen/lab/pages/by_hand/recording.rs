@@ -8,7 +8,7 @@ use crate::{
     logic::record::{Detail, shell::ShellPurpose},
     ui::screen::{
         frame::Context,
-        kit::{key_hint::KeyHint, keymap::Command, text},
+        kit::{Command, KeyHint, text},
         lab::{Effect, LabState},
     },
 };

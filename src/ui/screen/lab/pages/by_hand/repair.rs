@@ -7,7 +7,7 @@ use crate::{
     base::shell_rows,
     ui::screen::{
         frame::Context,
-        kit::{row_writer::RowWriter, text, theme::Theme},
+        kit::{RowWriter, Theme, text},
         lab::{LabState, exercise::help, repair_shell},
         run::polls,
     },

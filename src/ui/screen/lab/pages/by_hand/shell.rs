@@ -18,7 +18,7 @@ use crate::{
     runtime::{engine::RunCommand, ssh::shell::ShellAccount},
     ui::screen::{
         frame::{Context, PageId},
-        kit::keymap::Command,
+        kit::Command,
         lab::{Effect, LabState},
     },
 };

@@ -11,7 +11,7 @@ use crate::{
     logic::{record::prediction::AskedQuestion, run_view::predictions::Prediction},
     ui::screen::{
         frame::Context,
-        kit::{text, theme::Theme},
+        kit::{Theme, text},
         lab::{LabState, predictions},
         run::widgets::lesson,
     },

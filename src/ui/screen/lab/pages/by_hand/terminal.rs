@@ -4,7 +4,7 @@ use ratatui::{buffer::Buffer, layout::Rect, widgets::Widget};
 use tui_term::widget::{Cursor, PseudoTerminal};
 use vt100::{Cell, Color, Screen};
 
-use crate::ui::screen::kit::{row_writer::RowWriter, theme::Theme};
+use crate::ui::screen::kit::{RowWriter, Theme};
 
 /// If the screen is taller than the writer, its top rows give way to the row with the cursor.
 pub(crate) fn draw(screen: &Screen, has_cursor: bool, theme: &Theme, writer: &mut RowWriter<'_>) {

@@ -12,7 +12,7 @@ use crate::{
     logic::training::{exercise::Exercise, lesson::Block},
     ui::screen::{
         frame::{Context, StepStatus, prose},
-        kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
+        kit::{Panel, RowWriter, Theme, text},
         lab::{
             LabState,
             exercise::{exam, help},

@@ -24,12 +24,9 @@ use crate::{
     ui::screen::{
         frame::{Context, Page, mouse::Target, prose},
         kit::{
-            keymap::Command,
-            layout::Parts,
-            panel::{FRAME_ROWS, Panel},
-            row_writer::RowWriter,
+            Command, Panel, Parts, RowWriter, Theme,
+            panel::FRAME_ROWS,
             text::{self, cells},
-            theme::Theme,
         },
         lab::{LabState, repair_shell},
         run::widgets::lesson,

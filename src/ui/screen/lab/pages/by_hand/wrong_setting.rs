@@ -9,7 +9,7 @@ use super::checklist::INDENT;
 use crate::{
     event::words::number,
     logic::training::feedback::WrongSetting,
-    ui::screen::kit::{text, theme::Theme},
+    ui::screen::kit::{Theme, text},
 };
 
 /// The column of `is` and `should be`, in cells.

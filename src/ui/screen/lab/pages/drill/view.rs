@@ -20,11 +20,10 @@ use crate::{
         cluster::{Live, live::journal, widgets},
         frame::{Context, names},
         kit::{
+            Panel, RowWriter, Theme,
             layout::{split_right, split_top},
-            panel::{FRAME_ROWS, Panel},
-            row_writer::RowWriter,
+            panel::FRAME_ROWS,
             text::{self, cells},
-            theme::Theme,
         },
         lab::{LabState, predictions},
         run::{

@@ -15,10 +15,9 @@ use crate::{
     ui::screen::{
         frame::{Context, mouse::Target, prose},
         kit::{
-            panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
-            row_writer::RowWriter,
+            Panel, RowWriter, Theme,
+            panel::{FRAME_COLUMNS, FRAME_ROWS},
             text,
-            theme::Theme,
         },
         lab::{LabState, exercise::exam},
         run::widgets::{member_table, picture},

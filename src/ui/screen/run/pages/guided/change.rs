@@ -16,11 +16,9 @@ use crate::{
     ui::screen::{
         frame::Context,
         kit::{
+            Panel, RowWriter, Theme,
             layout::{split_bottom, split_right, split_top},
-            panel::Panel,
-            row_writer::RowWriter,
             text,
-            theme::Theme,
         },
         run::widgets::{activity, change_list, cluster_panel, lesson, member_table, progress},
     },

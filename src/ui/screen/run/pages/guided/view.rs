@@ -12,9 +12,8 @@ use crate::{
     ui::screen::{
         frame::{Context, names},
         kit::{
+            RowWriter, Theme,
             layout::{split_right, split_top},
-            row_writer::RowWriter,
-            theme::Theme,
         },
         run::widgets::{cluster_panel, lesson, progress, step_panels},
     },

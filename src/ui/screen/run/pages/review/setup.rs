@@ -16,7 +16,7 @@ use crate::{
     logic::findings::FindingId,
     ui::screen::{
         frame::{Context, warnings},
-        kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
+        kit::{Panel, RowWriter, Theme, text},
     },
 };
 

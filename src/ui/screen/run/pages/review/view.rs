@@ -19,12 +19,7 @@ use crate::{
     },
     ui::screen::{
         frame::{Context, names, warnings},
-        kit::{
-            panel::{FRAME_ROWS, Panel},
-            row_writer::RowWriter,
-            text,
-            theme::Theme,
-        },
+        kit::{Panel, RowWriter, Theme, panel::FRAME_ROWS, text},
         run::{problems::unchecked_nodes, widgets::overview},
     },
 };

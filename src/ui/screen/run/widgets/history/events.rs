@@ -11,7 +11,7 @@ use crate::{
     },
     ui::screen::{
         frame::{Context, names},
-        kit::{text, theme::Theme},
+        kit::{Theme, text},
         run::widgets::picture,
     },
 };

@@ -6,7 +6,7 @@ use super::row::Row;
 use crate::{
     base::units,
     logic::run_view::cluster::Role,
-    ui::screen::{kit::theme::Theme, run::widgets::picture},
+    ui::screen::{kit::Theme, run::widgets::picture},
 };
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

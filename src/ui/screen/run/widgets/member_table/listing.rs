@@ -5,7 +5,7 @@ use crate::{
     event::{RunState, observation::KnownMember, table::member_table},
     ui::screen::{
         frame::{Context, Overlay},
-        kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
+        kit::{Panel, RowWriter, Theme, text},
     },
 };
 

@@ -16,12 +16,7 @@ use super::{
 };
 use crate::ui::screen::{
     frame::{Context, mouse::Target, names},
-    kit::{
-        panel::{FRAME_ROWS, Panel},
-        row_writer::RowWriter,
-        text::cells,
-        theme::Theme,
-    },
+    kit::{Panel, RowWriter, Theme, panel::FRAME_ROWS, text::cells},
     run::polls,
 };
 

@@ -8,7 +8,7 @@ use crate::{
     base::units,
     ui::screen::{
         frame::Context,
-        kit::{text, theme::Theme},
+        kit::{Theme, text},
         run::polls,
     },
 };

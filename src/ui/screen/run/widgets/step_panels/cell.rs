@@ -16,7 +16,7 @@ use crate::{
     },
     ui::screen::{
         frame::Context,
-        kit::{text, theme::Theme},
+        kit::{Theme, text},
         run::widgets::task_words,
     },
 };

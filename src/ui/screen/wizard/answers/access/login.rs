@@ -9,7 +9,7 @@ use crate::{
     cluster::Login,
     runtime::ssh::{prompt::Prompt, ssh_config::UserSource},
     ui::screen::{
-        kit::field::Field,
+        kit::Field,
         wizard::{Answers, Effect},
     },
 };

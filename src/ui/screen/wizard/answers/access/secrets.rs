@@ -11,7 +11,7 @@ use crate::{
     cluster::Secret,
     runtime::ssh::prompt::{Prompt, Reply},
     ui::screen::{
-        kit::field::Field,
+        kit::Field,
         wizard::{Answers, Effect},
     },
 };

@@ -6,7 +6,7 @@ use super::SshRoute;
 use crate::{
     cluster::{Address, MemberName},
     logic::machine_list::{Entry, EntryError, Machine, Part, SshTarget},
-    ui::screen::kit::field::Field,
+    ui::screen::kit::Field,
 };
 
 /// Stays with a row while others come and go.

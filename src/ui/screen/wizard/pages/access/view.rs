@@ -10,8 +10,8 @@ use crate::{
         prompt::Prompt,
     },
     ui::screen::{
-        frame::{Context, form::view::FormView},
-        kit::{field::Field, panel::Panel, row_writer::RowWriter, text, theme::Theme},
+        frame::{Context, FormView},
+        kit::{Field, Panel, RowWriter, Theme, text},
         wizard::{
             Answers,
             answers::{

@@ -6,7 +6,7 @@ use crate::{
     runtime::fetch::offer::Offer,
     ui::screen::{
         frame::{Context, Destination},
-        kit::field::Field,
+        kit::Field,
         wizard::{
             Answers, Effect, WizardJob,
             answers::{

@@ -11,9 +11,8 @@ use crate::{
     ui::screen::{
         frame::{Context, Overlay, names},
         kit::{
-            row_writer::RowWriter,
+            RowWriter, Theme,
             text::{self, cells},
-            theme::Theme,
         },
         wizard::{
             Answers,

@@ -5,13 +5,8 @@ use crate::{
     app::certificates::sorting::FolderContents,
     event::words::number,
     ui::screen::{
-        frame::{
-            Context,
-            form::{controls::Controls, view::FormView},
-        },
-        kit::{
-            key_hint::KeyHint, keymap::Command, panel::Panel, row_writer::RowWriter, theme::Theme,
-        },
+        frame::{Context, Controls, FormView},
+        kit::{Command, KeyHint, Panel, RowWriter, Theme},
         wizard::{
             Answers,
             answers::certificates::{CHECKS, Folder, count_problems, folder_contents, on_nodes},

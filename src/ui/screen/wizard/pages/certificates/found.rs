@@ -4,8 +4,8 @@ use super::Item;
 use crate::{
     runtime::fetch::offer::Offer,
     ui::screen::{
-        frame::{Question, form::controls::Controls},
-        kit::{key_hint::KeyHint, keymap::Command, row_writer::RowWriter, theme::Theme},
+        frame::{Controls, Question},
+        kit::{Command, KeyHint, RowWriter, Theme},
         wizard::{
             answers::certificates::{self, Origin, on_nodes::State},
             widgets::offer,

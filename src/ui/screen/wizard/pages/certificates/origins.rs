@@ -2,7 +2,7 @@
 
 use super::Item;
 use crate::ui::screen::{
-    frame::{Question, form::controls::Controls},
+    frame::{Controls, Question},
     wizard::{
         Answers,
         answers::certificates::{Origin, State, on_nodes},

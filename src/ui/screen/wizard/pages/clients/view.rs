@@ -4,8 +4,8 @@ use super::{Clients, Item};
 use crate::{
     cluster::{CLIENT_PORT, PEER_PORT},
     ui::screen::{
-        frame::{Context, addresses, form::view::FormView},
-        kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
+        frame::{Context, FormView, addresses},
+        kit::{Panel, RowWriter, Theme, text},
         wizard::{Answers, answers::clients},
     },
 };

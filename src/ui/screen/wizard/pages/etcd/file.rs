@@ -4,7 +4,7 @@ use crate::{
     logic::spec::Spec,
     ui::screen::{
         frame::{Context, cluster_file},
-        kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
+        kit::{Panel, RowWriter, Theme, text},
         wizard::{
             Answers,
             answers::{clients, etcd},

@@ -7,12 +7,7 @@ use crate::{
     logic::{connect::profile::Profile, training::lesson::Block},
     ui::screen::{
         frame::{Context, Overlay, names, prose, warnings},
-        kit::{
-            panel::{FRAME_ROWS, Panel},
-            row_writer::RowWriter,
-            text,
-            theme::Theme,
-        },
+        kit::{Panel, RowWriter, Theme, panel::FRAME_ROWS, text},
         wizard::{
             Answers,
             answers::etcd::{self, Purpose, Setting, SurveyState, purpose, version},

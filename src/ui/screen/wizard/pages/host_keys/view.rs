@@ -10,7 +10,7 @@ use crate::{
     },
     ui::screen::{
         frame::Context,
-        kit::{row_writer::RowWriter, theme::Theme},
+        kit::{RowWriter, Theme},
         wizard::{
             Answers,
             answers::{

@@ -2,8 +2,8 @@
 
 use super::{Control, Import, Stage};
 use crate::ui::screen::{
-    frame::{Context, Form, Overlay, form::view::FormView, sidebar},
-    kit::{panel::Panel, row_writer::RowWriter, text, theme::Theme},
+    frame::{Context, Form, FormView, Overlay, sidebar},
+    kit::{Panel, RowWriter, Theme, text},
     wizard::Answers,
 };
 

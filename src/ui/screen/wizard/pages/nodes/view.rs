@@ -8,13 +8,11 @@ use crate::{
     event::words::count,
     logic::machine_list::Part,
     ui::screen::{
-        frame::{Context, form::view::FormView},
+        frame::{Context, FormView},
         kit::{
-            field::Field,
-            panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
-            row_writer::RowWriter,
+            Field, Panel, RowWriter, Theme,
+            panel::{FRAME_COLUMNS, FRAME_ROWS},
             text,
-            theme::Theme,
         },
         wizard::{
             Answers,

@@ -2,7 +2,7 @@
 
 use ratatui::text::Span;
 
-use crate::ui::screen::kit::{row_writer::RowWriter, theme::Theme};
+use crate::ui::screen::kit::{RowWriter, Theme};
 
 pub(crate) const WIDTH: usize = 27;
 pub(crate) const ROWS: usize = 3;

@@ -15,13 +15,12 @@ use crate::{
     pki::Verdict,
     runtime::practice::Check,
     ui::screen::{
-        frame::{Context, command_line::practice_command, form::view::FormView},
+        frame::{Context, FormView, command_line::practice_command},
         kit::{
+            Panel, RowWriter, Theme,
             layout::split_left,
-            panel::{FRAME_ROWS, Panel},
-            row_writer::RowWriter,
+            panel::FRAME_ROWS,
             text::{self, cells},
-            theme::Theme,
         },
         wizard::{Answers, order},
     },
