@@ -410,6 +410,20 @@ fn a_folder_of_the_screen_uses_only_those_above_it() {
     assert!(checked > 1000, "only {checked} paths were found");
 }
 
+/// The wizard names its questions with constants of `PageId`, which need no import.
+#[test]
+fn no_folder_above_or_beside_the_wizard_names_its_questions() {
+    let is_constant = |name: &String| !name.contains(char::is_lowercase);
+    assert!(
+        paths_after(&text("src/ui/screen/wizard/order.rs"), "PageId::").iter().any(is_constant)
+    );
+    for folder in ["frame", "run", "cluster"] {
+        for (file, code) in product_files(&root().join("src/ui/screen").join(folder)) {
+            assert!(!paths_after(&code, "PageId::").iter().any(is_constant), "{file}");
+        }
+    }
+}
+
 #[test]
 fn the_screens_kit_names_no_type_of_a_cluster() {
     let files = screen_files("kit");

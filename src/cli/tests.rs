@@ -112,20 +112,21 @@ fn engine_runs() -> Vec<Vec<Record>> {
 /// The exit code, the headline, the fixes and the actions on offer.
 fn decisions(log: &[Record]) -> String {
     let capabilities = Capabilities { renew: true, ..Capabilities::for_intent(Intent::Up) };
-    let mut cx = Model::from(Context { capabilities, ..Context::default() });
+    let mut model = Model::from(Context { capabilities, ..Context::default() });
     for record in log {
-        cx.run.apply(record);
+        model.run.apply(record);
     }
-    let ended = cx.run.ended.unwrap();
+    let ended = model.run.ended.unwrap();
     let mut keys: Vec<_> =
-        cx.run.diagnoses().into_iter().map(|found| (found.key, found.node)).collect();
+        model.run.diagnoses().into_iter().map(|found| (found.key, found.node)).collect();
     keys.sort();
-    let headline = summary::check_verdict(&cx.run, ended);
-    let (actions, fixes) = (FailurePanel::default().actions(&cx, &cx.live), cx.run.fixes());
+    let headline = summary::check_verdict(&model.run, ended);
+    let (actions, fixes) =
+        (FailurePanel::default().actions(&model, &model.live), model.run.fixes());
     format!(
         "{:?} {headline} {keys:?} {fixes:?} {actions:?} {:?}\n",
         Exit::from(ended),
-        choices(&cx, &cx.live)
+        choices(&model, &model.live)
     )
 }
 

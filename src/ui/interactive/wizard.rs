@@ -338,7 +338,7 @@ fn run_new_cluster(
         chosen.assign_to(&loaded)?;
     }
     let config = run_config(&loaded, Intent::Up)?;
-    let origin = (OpenedFrom::Pages, Some(login));
+    let origin = (OpenedFrom::Wizard, Some(login));
     let answers = screen::replay::wizard::entries(model, &model.answers);
     let next = run_loop(terminal, &loaded, &config, None, Some(origin), answers)?;
 

@@ -220,9 +220,9 @@ fn on_tick(model: &mut Model, now: Duration) -> Vec<Effect> {
 
 fn on_prompt(cx: &mut Context, answers: &mut Answers, id: u64, prompt: Prompt) -> Vec<Effect> {
     match cx.page {
-        PageId::HostKeys | PageId::Access => widen(access::on_prompt(answers, id, prompt)),
+        PageId::HOST_KEYS | PageId::ACCESS => widen(access::on_prompt(answers, id, prompt)),
         // The prompt was sent just before the user left the Access page.
-        PageId::Nodes => vec![Effect::AcceptPrompts(false)],
+        PageId::NODES => vec![Effect::AcceptPrompts(false)],
         _ => vec![Effect::AskLater(SharedDialog::Prompt { id, prompt: Box::new(prompt) }.into())],
     }
 }

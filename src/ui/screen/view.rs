@@ -195,7 +195,7 @@ fn draw_overlay(model: &Model, overlay: Overlay, theme: &Theme, writer: RowWrite
             journal::draw(model, &model.live, theme, writer);
         }
         Overlay::Log => log::draw(model, theme, writer),
-        Overlay::Diffs if model.page == PageId::Etcd => {
+        Overlay::Diffs if model.page == PageId::ETCD => {
             etcd::file::draw(model, &model.answers, theme, writer);
         }
         Overlay::Diffs => diffs::draw(model, theme, writer),

@@ -6,6 +6,7 @@ pub mod jobs;
 pub(crate) mod order;
 pub mod outcome;
 pub mod pages;
+pub(crate) mod save;
 pub(crate) mod widgets;
 
 pub use self::{

@@ -43,7 +43,7 @@ pub(super) fn spawn(
 pub(super) fn thread_name(job: &Job) -> String {
     let name = match job {
         Job::CompletePath { .. } => "complete-path",
-        Job::Run(_) => "save-plan",
+        Job::Run(_) => "run",
         Job::Wizard(WizardJob::TryLogin(request)) => return format!("login-{}", request.name),
         Job::Wizard(_) => "wizard",
         Job::Cluster(_) => "cluster",

@@ -191,11 +191,11 @@ fn half_finished_wizards_go_on_with_every_answer() {
     let rows: BTreeMap<_, _> =
         members().into_iter().map(|m| (m.name.to_string(), m.address.to_string())).collect();
     for (name, page, answers) in [
-        ("nodes", PageId::Nodes, &[][..]),
-        ("certificates", PageId::Certificates, &["~/certificates"][..]),
+        ("nodes", PageId::NODES, &[][..]),
+        ("certificates", PageId::CERTIFICATES, &["~/certificates"][..]),
         (
             "review",
-            PageId::Etcd,
+            PageId::ETCD,
             &["kubernetes", "./kubernetes", "etcd-cluster-7", "/srv/etcd"][..],
         ),
     ] {
@@ -204,7 +204,7 @@ fn half_finished_wizards_go_on_with_every_answer() {
         assert_same(&model, draft);
         let shown = screen(&model);
         assert!(answers.iter().all(|answer| shown.contains(answer)), "{name}: {shown}");
-        model.page = PageId::Nodes;
+        model.page = PageId::NODES;
         let shown = screen(&model);
         assert!(rows.iter().all(|(n, a)| shown.contains(n) && shown.contains(a)), "{shown}");
     }

@@ -66,7 +66,7 @@ fn the_cluster_file_gives_the_ids_of_its_saved_plan() {
 #[test]
 fn a_wizard_draft_keeps_each_rows_login() {
     let (draft, model) = resume_draft(&sample("wizard.json"));
-    assert_eq!(model.page, PageId::Nodes);
+    assert_eq!(model.page, PageId::NODES);
     let machines = model.answers.nodes.rows().iter().filter_map(Row::machine);
     assert!(machines.map(Machine::ssh_target).eq(draft.older.ssh.into_values()));
 

@@ -32,7 +32,7 @@ fn sample(name: &str) -> PathBuf {
 #[test]
 fn a_wizard_draft_opens_with_all_its_answers() {
     let (draft, model) = resume_draft(&sample("wizard.json"));
-    assert_eq!(model.page, PageId::Etcd);
+    assert_eq!(model.page, PageId::ETCD);
     assert_has_answers(&model, draft);
     assert_eq!(
         lines(&model),

@@ -265,8 +265,8 @@ fn back_and_forward_lose_nothing() {
 
         key(model, KeyCode::Esc);
         match page {
-            PageId::Nodes => drop(type_text(model, "own")),
-            PageId::Settings => crate::select_entry(model, "Change settings"),
+            PageId::NODES => drop(type_text(model, "own")),
+            PageId::SETTINGS => crate::select_entry(model, "Change settings"),
             PageId::Connect => crate::select_entry(model, "Add another"),
             PageId::Import => {
                 model.capabilities.import = true;
@@ -281,7 +281,7 @@ fn back_and_forward_lose_nothing() {
             key(model, KeyCode::Enter);
         }
         // Once the logins work, Access is skipped, and only Back reaches it.
-        if (page, model.page) == (PageId::Access, PageId::Certificates) {
+        if (page, model.page) == (PageId::ACCESS, PageId::CERTIFICATES) {
             key(model, KeyCode::Esc);
         }
 
@@ -304,7 +304,7 @@ fn until_a_plan_is_confirmed_repeated_enter_changes_no_real_machine() {
             return false;
         }
         // After a run, moving to a drill's stop or to a remedy is the deliberate choice.
-        if !matches!(model.page, PageId::Drill | PageId::Cluster | PageId::HostKeys) {
+        if !matches!(model.page, PageId::Drill | PageId::Cluster | PageId::HOST_KEYS) {
             dice.wander(model);
         }
         for _ in 0..12 {
@@ -347,9 +347,9 @@ fn repeated_enter_never_leaves_a_students_work_to_quorate() {
 #[test]
 fn a_password_on_a_question_without_fields_does_nothing() {
     let questions = [
-        PageId::HostKeys,
-        PageId::Certificates,
-        PageId::Etcd,
+        PageId::HOST_KEYS,
+        PageId::CERTIFICATES,
+        PageId::ETCD,
         PageId::Changes,
         PageId::Backups,
         PageId::Connect,
@@ -440,7 +440,7 @@ fn an_overlay_takes_the_keys_of_less() {
 #[test]
 fn esc_leaves_a_plan_that_is_still_being_prepared() {
     let mut model = model_at(HEALTHY, 100);
-    model.capabilities.back = Some(quorate::ui::screen::OpenedFrom::Pages);
+    model.capabilities.back = Some(quorate::ui::screen::OpenedFrom::Wizard);
     let effects = press(&mut model, KeyCode::Esc);
     assert!(matches!(
         effects[..],
@@ -485,7 +485,7 @@ fn a_list_and_its_buttons_take_the_keys_of_other_installers() {
 
 #[test]
 fn a_removed_machine_can_be_restored() {
-    let mut model = Model::from(Context { page: PageId::Nodes, ..Context::default() });
+    let mut model = Model::from(Context { page: PageId::NODES, ..Context::default() });
     type_text(&mut model, "192.0.2.1\n192.0.2.2\n");
     key(&mut model, KeyCode::Up);
     update(&mut model, ctrl('u'));

@@ -75,7 +75,7 @@ pub(crate) fn states() -> Vec<(String, Model)> {
     let mut states = Vec::new();
     for page in all_pages() {
         let numbered = page_states(page).into_iter().enumerate();
-        states.extend(numbered.map(|(index, model)| (format!("{page:?}-{index}"), model)));
+        states.extend(numbered.map(|(index, model)| (format!("{page}-{index}"), model)));
     }
     for total in [1, 3, 5, 7] {
         let short = with_members(HEALTHY, total);

@@ -55,12 +55,12 @@ fn click(model: &mut Model, label: &str) -> Vec<Effect> {
 fn a_click_selects_an_entry_on_every_page_that_has_some() {
     for (page, label, selected) in [
         (PageId::Welcome, "Set up your own", "▸ Set up your own"),
-        (PageId::Nodes, "icc-etcd-2", "▸ 198.18.30.33"),
-        (PageId::Access, "User", "▸ User"),
-        (PageId::Certificates, "Read again", "reading every file"),
-        (PageId::Etcd, "Patroni", "▸ Patroni"),
-        (PageId::Settings, "Data directory", "▸ Data directory"),
-        (PageId::Clients, "This computer", "▸ This computer"),
+        (PageId::NODES, "icc-etcd-2", "▸ 198.18.30.33"),
+        (PageId::ACCESS, "User", "▸ User"),
+        (PageId::CERTIFICATES, "Read again", "reading every file"),
+        (PageId::ETCD, "Patroni", "▸ Patroni"),
+        (PageId::SETTINGS, "Data directory", "▸ Data directory"),
+        (PageId::CLIENTS, "This computer", "▸ This computer"),
         (PageId::Review, "Guided, step", "▸ Guided"),
         (PageId::Run, "icc-etcd-4", "▸ icc-etcd-4"),
         (PageId::Guided, "Run all remaining", "▸ Run all remaining"),
@@ -90,7 +90,7 @@ fn a_second_click_opens_the_entry_and_a_double_click_skips_no_page() {
     click(&mut model, "Set up your own");
     let place = find(&mut model, "Set up your own");
     click_at(&mut model, place);
-    assert_eq!(model.page, PageId::Nodes);
+    assert_eq!(model.page, PageId::NODES);
     let before = ui_text(&model);
     click_at(&mut model, place);
     assert_eq!(ui_text(&model), before);

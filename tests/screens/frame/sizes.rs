@@ -7,7 +7,8 @@ use quorate::{
     event::RunEvent,
     logic::spec::Spec,
     ui::screen::{
-        Context, Effect, Model, Msg, Overlay, PageId, exit_summary, run::pages::guided, update,
+        Context, Effect, Model, Msg, Overlay, PageId, exit_summary, model::pages::Pages,
+        run::pages::guided, update,
     },
 };
 
@@ -29,39 +30,8 @@ use crate::{
     },
 };
 
-/// Returns the next page to test. The match is exhaustive, so a new page cannot be forgotten.
-fn next(page: PageId) -> Option<PageId> {
-    match page {
-        PageId::Welcome => Some(PageId::Building),
-        PageId::Building => Some(PageId::Nodes),
-        PageId::Nodes => Some(PageId::HostKeys),
-        PageId::HostKeys => Some(PageId::Access),
-        PageId::Access => Some(PageId::Certificates),
-        PageId::Certificates => Some(PageId::Etcd),
-        PageId::Etcd => Some(PageId::Settings),
-        PageId::Settings => Some(PageId::Clients),
-        PageId::Clients => Some(PageId::Review),
-        PageId::Review => Some(PageId::Run),
-        PageId::Run => Some(PageId::Guided),
-        PageId::Guided => Some(PageId::ByHand),
-        PageId::ByHand => Some(PageId::Cluster),
-        PageId::Cluster => Some(PageId::Commands),
-        PageId::Commands => Some(PageId::Drill),
-        PageId::Drill => Some(PageId::Exercises),
-        PageId::Exercises => Some(PageId::Changes),
-        PageId::Changes => Some(PageId::Backups),
-        PageId::Backups => Some(PageId::Connect),
-        PageId::Connect => Some(PageId::Edit),
-        PageId::Edit => Some(PageId::Import),
-        PageId::Import => Some(PageId::Unreadable),
-        PageId::Unreadable => Some(PageId::Disposable),
-        PageId::Disposable => Some(PageId::Keys),
-        PageId::Keys => None,
-    }
-}
-
 pub(crate) fn all_pages() -> impl Iterator<Item = PageId> {
-    std::iter::successors(Some(PageId::Welcome), |page| next(*page))
+    Pages::ids()
 }
 
 /// Returns the states of a page, the fullest first.
@@ -71,10 +41,10 @@ pub(crate) fn page_states(page: PageId) -> Vec<Model> {
     match page {
         PageId::Welcome => crate::wizard::welcome::states(),
         PageId::Building => building().into(),
-        PageId::Nodes => [nodes()].into_iter().chain(crate::wizard::nodes::states()).collect(),
-        PageId::HostKeys => access::host_keys::states(),
-        PageId::Access => access::login::states(),
-        PageId::Certificates => {
+        PageId::NODES => [nodes()].into_iter().chain(crate::wizard::nodes::states()).collect(),
+        PageId::HOST_KEYS => access::host_keys::states(),
+        PageId::ACCESS => access::login::states(),
+        PageId::CERTIFICATES => {
             vec![
                 certificates::page_with_problems(),
                 certificates::page(),
@@ -86,11 +56,12 @@ pub(crate) fn page_states(page: PageId) -> Vec<Model> {
                 certificates::page_after_signing(),
             ]
         }
-        PageId::Etcd => vec![etcd(), clients::machines()],
-        PageId::Settings => {
+        PageId::ETCD => vec![etcd(), clients::machines()],
+        PageId::SETTINGS => {
             vec![crate::wizard::purpose::settings(), crate::wizard::purpose::mistyped()]
         }
-        PageId::Clients => vec![clients::mistyped(), clients::question(), clients::answered()],
+        PageId::CLIENTS => vec![clients::mistyped(), clients::question(), clients::answered()],
+        PageId::Question(name) => unreachable!("the page {name} has no states here"),
         PageId::Backups => vec![backups(), clients::backups_page()],
         PageId::Review => {
             vec![

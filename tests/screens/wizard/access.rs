@@ -146,7 +146,7 @@ fn let_in(model: &mut Model) -> Vec<Effect> {
 fn nodes_page() -> Model {
     let home = Some("/home/ops".into());
     let mut model = Model::from(Context {
-        page: PageId::Nodes,
+        page: PageId::NODES,
         computer: Arc::new(Computer { home, ..Computer::default() }),
         ..Context::default()
     });
@@ -169,7 +169,7 @@ fn both_pages_are_skipped_if_there_is_nothing_to_ask_and_back_reaches_them() {
     key(&mut model, KeyCode::Enter);
     assert_shows(&model, "✓ Access ─ ▸ Certificates");
 
-    for page in [PageId::Access, PageId::HostKeys, PageId::Nodes] {
+    for page in [PageId::ACCESS, PageId::HOST_KEYS, PageId::NODES] {
         key(&mut model, KeyCode::Esc);
         let_in(&mut model);
         assert_eq!(model.page, page);
@@ -181,7 +181,7 @@ fn running_logins_are_awaited_and_then_the_step_is_skipped() {
     let mut model = connecting();
     assert_shows(&model, "Logging in to the machines.");
     let effects = let_in(&mut model);
-    assert_eq!(model.page, PageId::Certificates);
+    assert_eq!(model.page, PageId::CERTIFICATES);
     assert!(effects.iter().any(|effect| matches!(effect, Effect::AcceptPrompts(false))));
 }
 
@@ -208,7 +208,7 @@ fn leaving_the_step_leaves_no_login_waiting() {
         |effects: &[Effect]| effects.iter().any(|e| matches!(e, Effect::AcceptPrompts(false)));
     let mut model = host_keys::new_keys();
     assert!(drops_prompts(&type_keys(&mut model, "\x1b")));
-    assert_eq!(model.page, PageId::Nodes);
+    assert_eq!(model.page, PageId::NODES);
 
     let late = Msg::Prompt { id: 5, prompt: key_prompt(&host(1), FINGERPRINTS[0]) };
     assert!(drops_prompts(&update(&mut model, late)) && model.dialogs.is_empty());

@@ -31,7 +31,7 @@ const NOW: i64 = 1_795_000_000;
 pub(crate) fn page() -> Model {
     let mut model = etcd();
     key(&mut model, KeyCode::Esc);
-    assert_eq!(model.page, PageId::Certificates);
+    assert_eq!(model.page, PageId::CERTIFICATES);
     model
 }
 
@@ -225,7 +225,7 @@ fn what_is_wrong_keeps_one_here() {
     assert!(shown.contains("icc-etcd-4"), "{shown}");
     assert!(shown.contains("1 of 40 checks failed"), "{shown}");
     key(&mut model, KeyCode::Enter);
-    assert_eq!(model.page, PageId::Certificates);
+    assert_eq!(model.page, PageId::CERTIFICATES);
     assert!(
         model.notice.as_deref().is_some_and(|output| output.contains("✗ to fix")),
         "{:?}",
@@ -266,7 +266,7 @@ fn what_is_wrong_keeps_one_here() {
     );
     assert!(!ui_text(&model).contains("✗"), "{}", ui_text(&model));
     key(&mut model, KeyCode::Enter);
-    assert_eq!(model.page, PageId::Etcd);
+    assert_eq!(model.page, PageId::ETCD);
     key(&mut model, KeyCode::Esc);
     assert!(matches!(model.answers.certificates.folder, Folder::Read(..)), "Back loses nothing");
 }
@@ -314,5 +314,5 @@ fn what_cannot_be_read_is_told() {
     for code in [KeyCode::Esc, KeyCode::Up, KeyCode::Enter] {
         key(&mut model, code);
     }
-    assert_eq!((model.page, source(&model.answers)), (PageId::Etcd, Ok(Source::Generated)));
+    assert_eq!((model.page, source(&model.answers)), (PageId::ETCD, Ok(Source::Generated)));
 }

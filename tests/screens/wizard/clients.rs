@@ -119,7 +119,7 @@ fn a_mistake_is_shown_whole_on_its_own_page_and_nothing_is_saved() {
     let mut model = machines();
     model.answers.etcd.field_mut(Setting::Folder).set("");
     enter(&mut model);
-    assert_eq!(model.page, PageId::Settings);
+    assert_eq!(model.page, PageId::SETTINGS);
 
     let mut model = answered();
     let exists = SaveError::Exists { file: "cluster.toml".to_owned() };
@@ -148,7 +148,7 @@ fn the_draft_keeps_the_answer() {
     model.pages.wizard.welcome.select(&model.cx, &model.answers, &MenuItem::ResumeDraft);
     assert_shows(&model, "4 of 5 pages answered");
     enter(&mut model);
-    assert_eq!(model.page, PageId::Etcd);
+    assert_eq!(model.page, PageId::ETCD);
     model.answers.nodes.logins = first.answers.nodes.logins.clone();
     assert_eq!(clients::policy(&model.answers), clients::policy(&first.answers));
 }

@@ -49,7 +49,7 @@ fn the_wizard_ends_in_a_cluster_file() {
     let mut model = etcd();
     crate::wizard::purpose::change(&mut model, Setting::Name, "my-icc-etcd");
     let answered = Draft::unless_empty(&model, &model.answers);
-    for (code, goal) in [(KeyCode::Esc, PageId::Welcome), (KeyCode::Enter, PageId::Etcd)] {
+    for (code, goal) in [(KeyCode::Esc, PageId::Welcome), (KeyCode::Enter, PageId::ETCD)] {
         let arrives = (0..8).any(|_| {
             key(&mut model, code);
             model.page == goal
@@ -108,7 +108,7 @@ fn answers_outlive_the_wizard() {
         model
     });
     let effects = update(&mut again, Msg::Key(KeyCode::Enter.into()));
-    assert_eq!(again.page, PageId::Etcd);
+    assert_eq!(again.page, PageId::ETCD);
     assert_eq!(Draft::unless_empty(&again, &again.answers), Some(draft));
     let tried = effects
         .iter()
@@ -125,7 +125,7 @@ fn answers_kept_by_an_older_release_still_open() {
     model.pages.wizard.welcome.unfinished = serde_json::from_str(kept).expect("a draft");
     model.pages.wizard.welcome.select(&model.cx, &model.answers, &MenuItem::ResumeDraft);
     key(&mut model, KeyCode::Enter);
-    assert_eq!(model.page, PageId::Etcd);
+    assert_eq!(model.page, PageId::ETCD);
     let fields = [0, 1, 2, 3].map(|at| model.answers.etcd.text(Setting::ALL[at]).to_owned());
     assert_eq!(fields, ["icc-etcdx", "./icc-etcdx", "etcd-cluster-07", "/var/lib/etcd2"]);
     let members = model.answers.nodes.valid_members().into_iter();
@@ -143,7 +143,7 @@ fn answers_kept_by_an_older_release_still_open() {
 fn not_yet_leads_back() {
     for code in [KeyCode::Enter, KeyCode::Esc] {
         let mut model = model_at(NO_PACKAGES, 500);
-        model.capabilities.back = Some(OpenedFrom::Pages);
+        model.capabilities.back = Some(OpenedFrom::Wizard);
         assert!(ui_text(&model).contains("▸ Review"), "{}", ui_text(&model));
         update(&mut model, Msg::Key(KeyCode::End.into()));
         let effects = update(&mut model, Msg::Key(code.into()));
@@ -151,7 +151,7 @@ fn not_yet_leads_back() {
         assert!(effects.iter().any(back), "{code:?}");
     }
     let mut model = model_at(FOREIGN_DATA, u64::MAX);
-    model.capabilities.back = Some(OpenedFrom::Pages);
+    model.capabilities.back = Some(OpenedFrom::Wizard);
     let effects = update(&mut model, Msg::Key(KeyCode::Esc.into()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Back)]));
 }

@@ -186,7 +186,7 @@ fn only_the_files_that_the_user_agrees_to_are_fetched() {
 
 #[test]
 fn an_early_enter_creates_a_ca_only_if_the_machines_have_none() {
-    for (has_some, page) in [(false, PageId::Etcd), (true, PageId::Certificates)] {
+    for (has_some, page) in [(false, PageId::ETCD), (true, PageId::CERTIFICATES)] {
         let mut model = waiting();
         let request = log_in(&mut model);
         press(&mut model, &[Enter, Enter]);
@@ -244,7 +244,7 @@ fn a_folder_can_be_on_one_node_or_on_all() {
 #[test]
 fn a_drafts_logins_that_turn_out_to_need_the_user_open_access() {
     let mut model = resume(&found());
-    assert_eq!(model.page, PageId::Certificates);
+    assert_eq!(model.page, PageId::CERTIFICATES);
     let refused = LoginResult::Failed { stage: LoginStage::NewKey, reason: "new".to_owned() };
     finish_logins(&mut model, &refused);
     assert_shows(&model, "▸ Access");

@@ -47,7 +47,7 @@ fn press(model: &mut Model, keys: &str) -> Vec<Effect> {
 }
 
 fn typed(keys: &str) -> Model {
-    let mut model = Model::from(Context { page: PageId::Nodes, ..Context::default() });
+    let mut model = Model::from(Context { page: PageId::NODES, ..Context::default() });
     press(&mut model, keys);
     model
 }
@@ -179,7 +179,7 @@ fn correcting_a_row_never_destroys_it() {
         ("gate\tc\t192.0.2.3\n", "a 192.0.2.1, b 192.0.2.2, c 192.0.2.3"),
     ] {
         let model = typed(&format!("a 192.0.2.1\nb 192.0.2.2\n{keys}"));
-        assert_eq!((model.page, members(&model).as_str()), (PageId::Nodes, expected), "{keys}");
+        assert_eq!((model.page, members(&model).as_str()), (PageId::NODES, expected), "{keys}");
     }
 }
 
@@ -200,7 +200,7 @@ fn enter_corrects_the_handouts_typo_once_it_is_shown() {
 
 #[test]
 fn a_fast_user_gets_on_as_soon_as_the_names_are_looked_up() {
-    assert_ne!(typed("192.0.2.1\n192.0.2.2\n192.0.2.3\n\n").page, PageId::Nodes);
+    assert_ne!(typed("192.0.2.1\n192.0.2.2\n192.0.2.3\n\n").page, PageId::NODES);
 
     for (later_keys, address, stays) in [
         ("", "192.0.2.2", false),
@@ -211,9 +211,9 @@ fn a_fast_user_gets_on_as_soon_as_the_names_are_looked_up() {
     ] {
         let mut model = typed(&format!("db1\ndb2\n\n{later_keys}"));
         resolve(&mut model, "db1", "192.0.2.1");
-        assert_eq!(model.page, PageId::Nodes);
+        assert_eq!(model.page, PageId::NODES);
         resolve(&mut model, "db2", address);
-        assert_eq!(model.page == PageId::Nodes, stays, "{later_keys:?} {address}");
+        assert_eq!(model.page == PageId::NODES, stays, "{later_keys:?} {address}");
     }
 }
 
@@ -259,7 +259,7 @@ fn a_member_gets_its_machines_name_even_on_a_later_page() {
     ] {
         let mut model = typed("192.0.2.1\ndb2.example.org\nmine 192.0.2.3\n\n");
         resolve(&mut model, "db2.example.org", "192.0.2.2");
-        assert_ne!(model.page, PageId::Nodes);
+        assert_ne!(model.page, PageId::NODES);
         for (name, n) in host_names.into_iter().zip(1..) {
             log_in(&mut model, &format!("192.0.2.{n}"), name);
         }
@@ -346,7 +346,7 @@ fn a_mistake_is_explained_and_keeps_the_user_on_the_page() {
         ("", "For example"),
     ] {
         let model = typed(&format!("{keys}\n\n\n"));
-        assert_eq!(model.page, PageId::Nodes, "{keys}");
+        assert_eq!(model.page, PageId::NODES, "{keys}");
         assert_shows(&model, &words(error));
     }
 }

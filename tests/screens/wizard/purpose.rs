@@ -21,7 +21,7 @@ use crate::{assert_snapshot, cluster::edits::type_text, draw, key, snapshot, ui_
 /// The form, with the focus on `setting`.
 fn open(model: &mut Model, setting: Setting) {
     type_text(model, "\t\t\n");
-    assert_eq!(model.page, PageId::Settings);
+    assert_eq!(model.page, PageId::SETTINGS);
     (0..setting as usize).for_each(|_| key(model, Down));
 }
 

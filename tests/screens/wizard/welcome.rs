@@ -229,7 +229,7 @@ fn the_keys_of_other_menus_reach_the_second_entry() {
         let mut model = welcome();
         key(&mut model, code);
         key(&mut model, KeyCode::Enter);
-        assert_eq!(model.page, PageId::Nodes, "{code}");
+        assert_eq!(model.page, PageId::NODES, "{code}");
     }
 }
 

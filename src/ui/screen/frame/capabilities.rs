@@ -60,7 +60,7 @@ pub enum OpenedFrom {
     /// The Welcome menu.
     Welcome,
     /// The pages that set up a new cluster.
-    Pages,
+    Wizard,
     /// The Cluster page, to change or repair the cluster.
     Cluster { in_wizard: bool },
 }

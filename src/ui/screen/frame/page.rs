@@ -58,7 +58,8 @@ pub(crate) trait Page<S: Folder>: FormDriver<S> {
 
     fn draw_sidebar(&self, cx: &Context, state: &S, theme: &Theme, writer: &mut RowWriter<'_>);
 
-    /// Called when the page becomes the current one.
+    /// Called when [`Destination::Page`](super::Destination) opens the page, but not when the user
+    /// returns to it, or steps through the wizard.
     fn on_open(&mut self, _: &mut Context, _: &mut S) -> Effects<S> {
         Vec::new()
     }
@@ -118,6 +119,8 @@ macro_rules! pages {
         pub struct Pages { $(pub $field: $page,)+ }
 
         impl Pages {
+            pub(crate) const IDS: &[PageId] = &[$(PageId::$id,)+];
+
             /// `None` if another folder has the page.
             pub(crate) fn get(&self, id: PageId) -> Option<&dyn Page<$state>> {
                 match id { $(PageId::$id => Some(&self.$field),)+ _ => None }

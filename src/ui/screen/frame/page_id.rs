@@ -1,25 +1,14 @@
 //! The names of the pages, by which one page opens another.
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::VariantArray)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::Display, strum::EnumIter)]
 pub enum PageId {
     /// The main menu and the known clusters.
     Welcome,
     /// Progress of building the practice machines.
     Building,
-    /// The members' names and addresses, tested as the user types.
-    Nodes,
-    /// The host keys to accept or compare.
-    HostKeys,
-    /// The SSH user and password.
-    Access,
-    /// Where the members' certificates come from.
-    Certificates,
-    /// What the cluster is for, and the settings that follow from that.
-    Etcd,
-    /// The form for the cluster's name, token, data directory, etcd version and backups.
-    Settings,
-    /// The machines that the nodes' firewalls admit, if they have any.
-    Clients,
+    /// A page of the wizard that asks about a new cluster. The wizard names these itself.
+    #[strum(to_string = "{0}")]
+    Question(&'static str),
     /// The plan, for approval before any change.
     Review,
     /// The progress of all nodes.

@@ -1,4 +1,4 @@
-//! The lab's entries in the menu of the Cluster page.
+//! The lab's entries in the menu of the Cluster page. An operator gets the report and the drill too.
 //!
 //! To add one, add a variant to `MenuEntry`, and offer it in `entries`.
 

@@ -1,6 +1,6 @@
 //! Calls the current page with the state of its folder.
 
-use crate::ui::screen::{cluster, lab, run, wizard};
+use crate::ui::screen::{cluster, frame::PageId, lab, run, wizard};
 
 /// The pages of each folder. [`Context::page`](super::Context) selects the current one.
 #[derive(Debug, Default)]
@@ -9,6 +9,19 @@ pub struct Pages {
     pub wizard: wizard::pages::Pages,
     pub cluster: cluster::pages::Pages,
     pub lab: lab::pages::Pages,
+}
+
+impl Pages {
+    pub fn ids() -> impl Iterator<Item = PageId> {
+        [
+            run::pages::Pages::IDS,
+            wizard::pages::Pages::IDS,
+            cluster::pages::Pages::IDS,
+            lab::pages::Pages::IDS,
+        ]
+        .concat()
+        .into_iter()
+    }
 }
 
 /// Calls a method of the current page, after putting the context and the state of the page's folder
@@ -37,22 +50,16 @@ pub(crate) use page;
 
 #[cfg(test)]
 mod tests {
-    use strum::VariantArray;
+    use itertools::Itertools;
+    use strum::IntoEnumIterator;
 
     use super::*;
-    use crate::ui::screen::PageId;
 
     #[test]
     fn every_page_is_in_exactly_one_folder() {
-        let Pages { run, wizard, cluster, lab } = Pages::default();
-        for id in PageId::VARIANTS.iter().copied() {
-            let is_listed = [
-                run.get(id).is_some(),
-                wizard.get(id).is_some(),
-                cluster.get(id).is_some(),
-                lab.get(id).is_some(),
-            ];
-            assert_eq!(is_listed.into_iter().filter(|is_listed| *is_listed).count(), 1, "{id:?}");
+        assert!(Pages::ids().map(|id| id.to_string()).all_unique());
+        for id in PageId::iter().filter(|id| !matches!(id, PageId::Question(_))) {
+            assert!(Pages::ids().contains(&id), "{id}");
         }
     }
 }

@@ -41,7 +41,7 @@ fn overlay_status(model: &Model) -> Option<String> {
         }
         Overlay::Log => "The last 500 lines. The full log is on disk.",
         Overlay::Checks => "Exactly what ran on the node, and what it returned.",
-        Overlay::Diffs if model.page == PageId::Etcd => "Continue saves this file.",
+        Overlay::Diffs if model.page == PageId::ETCD => "Continue saves this file.",
         Overlay::Diffs => "Certificates and keys are shown only by name and checksum.",
         Overlay::Connection => return Some(model.connection_status_line()),
         Overlay::Why | Overlay::Table | Overlay::Vitals | Overlay::Script => return None,

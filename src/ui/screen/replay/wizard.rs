@@ -86,8 +86,8 @@ pub(crate) fn follow_recording(cx: &mut Context, answers: &mut Answers) {
     }
 
     cx.page = match page {
-        WizardPage::Nodes => PageId::Nodes,
-        WizardPage::Etcd => PageId::Etcd,
+        WizardPage::Nodes => PageId::NODES,
+        WizardPage::Etcd => PageId::ETCD,
     };
 }
 

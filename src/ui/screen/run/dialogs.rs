@@ -33,14 +33,15 @@ impl RunDialog {
         answer: &Answer,
     ) -> Vec<Effect> {
         match (self, answer) {
-            _ if cx.page != PageId::Review => Vec::new(),
-            (_, Answer::Chosen(_)) => pages.review.on_confirmed(cx, pacing),
-            (Self::Start, _) => {
-                pages.review.on_declined();
-                Vec::new()
+            (Self::Start | Self::Dangerous { .. }, Answer::Chosen(_))
+                if cx.page == PageId::Review =>
+            {
+                return pages.review.on_confirmed(cx, pacing);
             }
-            (Self::Dangerous { .. }, _) => Vec::new(),
+            (Self::Start, _) => pages.review.on_declined(),
+            (Self::Dangerous { .. }, _) => {}
         }
+        Vec::new()
     }
 }
 

@@ -24,7 +24,7 @@ pub(super) fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
     let text = &text.replace("\r\n", "\n").replace('\r', "\n");
     let size = machine_list::check_paste_size(text).map_err(String::from);
     // Host keys come in console logs of any size.
-    if (size.is_ok() || model.page == PageId::HostKeys)
+    if (size.is_ok() || model.page == PageId::HOST_KEYS)
         && let Some(effects) = offer(model, text)
     {
         return effects;

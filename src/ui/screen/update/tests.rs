@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use strum::VariantArray;
 
 use super::*;
 use crate::{
@@ -19,7 +18,7 @@ use crate::{
     runtime::ssh::prompt::{Prompt, Reply},
     ui::screen::{
         Capabilities, Context, RunMode, frame::RunInputs, key_hints, kit::keymap::key_of,
-        view::exit_summary,
+        model::pages::Pages, view::exit_summary,
     },
 };
 
@@ -419,7 +418,7 @@ fn u_undoes_a_step_after_confirmation() {
 #[test]
 fn every_hint_has_a_key_on_every_page() {
     let mut model = running_model();
-    for &page in PageId::VARIANTS {
+    for page in Pages::ids() {
         model.page = page;
         for hint in key_hints(&model) {
             for command in hint.commands {

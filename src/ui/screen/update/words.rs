@@ -103,7 +103,7 @@ fn select_by_name(model: &mut Model, last: char) -> Vec<Effect> {
     let named = named_choice(&model.word, &outline);
     // The purposes are names, and Enter on one changes no machine.
     let named =
-        named.or(model.word.find_in(outline.entries()).filter(|_| model.page == PageId::Etcd));
+        named.or(model.word.find_in(outline.entries()).filter(|_| model.page == PageId::ETCD));
     if named.is_none() {
         model.notice = Some(if is_single_key(&model.word) && !outline.has_fields() {
             status_line::unbound_key_message(model, command_for_char(last))

@@ -87,7 +87,7 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
 fn cluster(model: &Model) -> Option<(String, usize)> {
     let Some(started) = &model.run.started else {
         // The cluster is named after its machines, whose names come with the logins.
-        let is_named = order::page_index(model.page) >= order::page_index(PageId::Certificates);
+        let is_named = order::page_index(model.page) >= order::page_index(PageId::CERTIFICATES);
         let total = model.answers.nodes.members().ok()?.len();
         return is_named.then(|| (etcd::name(&model.answers).to_string(), total));
     };

@@ -9,7 +9,8 @@ pub mod nodes;
 
 use super::Outcome;
 
-/// The state of each page that asks about a new cluster.
+/// The state of each page that asks about a new cluster. An answer survives quitting only if
+/// [`draft::Draft`] has it too.
 #[derive(Debug, Default)]
 pub struct Answers {
     pub nodes: nodes::State,

@@ -1,15 +1,15 @@
 //! The wizard's dialogs.
 
 use super::{
-    Answers, Effect, Outcome,
-    answers::etcd,
+    Answers, Effect, Outcome, order,
     pages::{Pages, host_keys},
+    save,
 };
 use crate::{
     logic::{machine_list::MachineList, student::Student},
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey},
     ui::screen::frame::{
-        Choice, Context, DialogView, PageId, command_line,
+        Choice, Context, DialogView, command_line,
         dialog::{Answer, ChoiceKind, Input, shared::new_host_key},
     },
 };
@@ -62,8 +62,8 @@ impl WizardDialog {
                 list.map_or_else(Vec::new, |(_, list)| pages.nodes.add_list(cx, answers, Ok(list)))
             }
             (Self::HostKey(shown), _) => host_keys::on_compared(cx, answers, &shown, is_accepted),
-            (Self::MoveAside { .. }, _) if matches!(cx.page, PageId::Etcd | PageId::Clients) => {
-                etcd::on_file_exists(cx, answers, is_accepted)
+            (Self::MoveAside { .. }, _) if order::may_save(cx.page) => {
+                save::on_file_exists(cx, answers, is_accepted)
             }
             _ => Vec::new(),
         }

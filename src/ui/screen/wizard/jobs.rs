@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use super::{
     Answers, Effect,
     answers::{
-        access, certificates, etcd,
+        access, certificates,
         nodes::{
             self,
             login::{LoginResult, SshRoute},
@@ -15,6 +15,7 @@ use super::{
         Pages,
         import::job::{ImportJob, ImportReport},
     },
+    save,
 };
 use crate::{
     app::{
@@ -151,7 +152,7 @@ pub(crate) fn on_done(
             return pages.certificates.on_searched(cx, answers, request, result);
         }
         WizardResult::CsrsWritten(result) => certificates::on_csrs_written(cx, answers, result),
-        WizardResult::Saved(result) => return etcd::on_saved(cx, answers, result),
+        WizardResult::Saved(result) => return save::on_saved(cx, answers, result),
         WizardResult::Import(report) => return pages.import.on_report(cx, answers, report),
     }
     Vec::new()

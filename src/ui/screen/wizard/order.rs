@@ -4,55 +4,66 @@
 
 use super::{
     Answers, Effect,
-    answers::{access, certificates, clients, etcd, nodes},
+    answers::{access, certificates, clients, nodes},
+    save,
 };
 use crate::ui::screen::frame::{Context, OpenedFrom, PageId, StepStatus};
 
 /// The pages between Welcome and Review, in order, with their breadcrumb labels.
+///
+/// A saved [draft](super::answers::draft::Draft) has an index into this list, so a page that is
+/// inserted before the end makes older drafts resume one page earlier.
 pub(crate) const PAGES: &[(PageId, &str)] = &[
-    (PageId::Nodes, "Nodes"),
-    (PageId::Access, "Access"),
-    (PageId::Certificates, "Certificates"),
-    (PageId::Etcd, "etcd"),
-    (PageId::Clients, "Clients"),
+    (PageId::NODES, "Nodes"),
+    (PageId::ACCESS, "Access"),
+    (PageId::CERTIFICATES, "Certificates"),
+    (PageId::ETCD, "etcd"),
+    (PageId::CLIENTS, "Clients"),
 ];
 
 /// Whether the current page belongs to the wizard, including its final review.
 pub(crate) fn is_open(cx: &Context) -> bool {
-    let in_review = cx.page == PageId::Review && cx.capabilities.back == Some(OpenedFrom::Pages);
+    let in_review = cx.page == PageId::Review && cx.capabilities.back == Some(OpenedFrom::Wizard);
     in_review || page_index(cx.page).is_some()
 }
 
 /// The wizard skips pages that need no input.
 fn needs_input(cx: &Context, answers: &Answers, page: PageId) -> bool {
     match page {
-        PageId::Access => access::is_unfinished(cx, answers),
-        PageId::Clients => clients::is_asked(answers),
+        PageId::ACCESS => access::is_unfinished(cx, answers),
+        PageId::CLIENTS => clients::is_asked(answers),
         _ => true,
     }
+}
+
+/// Whether the cluster can be saved from `page`: the pages after etcd's may all be skipped.
+pub(super) fn may_save(page: PageId) -> bool {
+    PAGES.iter().skip_while(|(id, _)| *id != PageId::ETCD).any(|(id, _)| *id == page)
 }
 
 /// The page's index in `PAGES`.
 pub(crate) fn page_index(page: PageId) -> Option<usize> {
     let page = match page {
-        PageId::HostKeys => PageId::Access,
-        PageId::Settings => PageId::Etcd,
+        PageId::HOST_KEYS => PageId::ACCESS,
+        PageId::SETTINGS => PageId::ETCD,
         page => page,
     };
     PAGES.iter().position(|(p, _)| *p == page)
 }
 
+/// Starts the work that `page` needs. The pages of this list get no `Page::on_open`, because going
+/// back must start nothing.
 pub(crate) fn go_to(cx: &mut Context, answers: &mut Answers, page: PageId) -> Vec<Effect> {
-    if page == PageId::Certificates {
+    if page == PageId::CERTIFICATES {
         answers.certificates.on_nodes.has_seen_access = access::is_open(cx);
     }
     cx.page = page;
-    if page == PageId::Access {
+    if page == PageId::ACCESS {
         return access::open(cx, answers);
     }
     // Logins are tried as soon as there are rows; rows already tried are skipped.
     let mut effects = nodes::start_logins(answers);
-    if page == PageId::Certificates {
+    if page == PageId::CERTIFICATES {
         effects.extend(certificates::on_open(cx, answers));
     }
     effects
@@ -64,7 +75,7 @@ pub(crate) fn go_forward(cx: &mut Context, answers: &mut Answers) -> Vec<Effect>
     let mut after = PAGES.iter().skip(from).map(|(page, _)| *page);
     match after.find(|page| needs_input(cx, answers, *page)) {
         Some(page) => go_to(cx, answers, page),
-        None => etcd::save(cx, answers),
+        None => save::start(cx, answers),
     }
 }
 
@@ -72,8 +83,8 @@ pub(crate) fn go_forward(cx: &mut Context, answers: &mut Answers) -> Vec<Effect>
 pub(crate) fn go_back(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
     let to = page_index(cx.page).unwrap_or_default();
     let mut before = PAGES.iter().take(to).rev().map(|(page, _)| *page);
-    match before.find(|page| *page == PageId::Access || needs_input(cx, answers, *page)) {
-        Some(PageId::Access) => return access::reopen(answers),
+    match before.find(|page| *page == PageId::ACCESS || needs_input(cx, answers, *page)) {
+        Some(PageId::ACCESS) => return access::reopen(answers),
         Some(page) => cx.page = page,
         None => cx.page = PageId::Welcome,
     }
@@ -85,7 +96,7 @@ pub(crate) fn breadcrumbs(cx: &Context, answers: &Answers) -> Vec<(StepStatus, &
     let after = [(PageId::Review, "Review"), (PageId::Run, "Run")];
     let mut pages: Vec<_> = PAGES.iter().copied().chain(after).collect();
     pages.retain(|(page, _)| {
-        *page != PageId::Clients || cx.page == *page || clients::is_asked(answers)
+        *page != PageId::CLIENTS || cx.page == *page || clients::is_asked(answers)
     });
     let step =
         page_index(cx.page).and_then(|index| PAGES.get(index)).map_or(cx.page, |step| step.0);
@@ -94,7 +105,7 @@ pub(crate) fn breadcrumbs(cx: &Context, answers: &Answers) -> Vec<(StepStatus, &
     let rows = access::rows(answers);
     let is_logged_in = rows.iter().all(|row| row.address.is_none() || row.is_logged_in());
     let status = |index: usize, page: PageId| match StepStatus::for_index(index, current) {
-        StepStatus::Done if page == PageId::Access && !is_logged_in => StepStatus::Pending,
+        StepStatus::Done if page == PageId::ACCESS && !is_logged_in => StepStatus::Pending,
         status => status,
     };
     pages.into_iter().enumerate().map(|(index, (page, name))| (status(index, page), name)).collect()

@@ -27,7 +27,7 @@ pub(crate) fn new_keys() -> Model {
     for machine in 1..=3 {
         ask_about_key(&mut model, machine);
     }
-    assert_eq!(model.page, PageId::HostKeys);
+    assert_eq!(model.page, PageId::HOST_KEYS);
     model
 }
 
@@ -97,7 +97,7 @@ fn neither_enter_nor_text_for_the_next_page_accepts_a_key() {
     for keys in ["\n\n\n\n\n\n\n\n", "admin\nqwer-ra1\n\n", "yann\nyes-1234\n", "\nno\n"] {
         let mut model = new_keys();
         assert!(type_keys(&mut model, keys).is_empty(), "{keys:?}");
-        assert_eq!(model.page, PageId::HostKeys);
+        assert_eq!(model.page, PageId::HOST_KEYS);
     }
 }
 
@@ -140,7 +140,7 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
     ] {
         let mut model = new_keys();
         assert_eq!(paste(&mut model, &text), accepted, "{text}");
-        assert_eq!(model.page == PageId::Access, accepted.len() == 3);
+        assert_eq!(model.page == PageId::ACCESS, accepted.len() == 3);
 
         let screen = ui_text(&model);
         let marked = (1..=3).filter(|n| screen.contains(&format!("{n}   ✗ not what you pasted")));
@@ -165,7 +165,7 @@ fn a_paste_works_in_the_comparison_and_before_the_key_is_shown() {
 fn yes_leaves_out_a_key_that_differs_from_the_pasted_one() {
     let mut model = mismatch();
     assert_eq!(replies(&type_keys(&mut model, "yes\n")), ["3 yes"]);
-    assert_eq!(model.page, PageId::HostKeys);
+    assert_eq!(model.page, PageId::HOST_KEYS);
 }
 
 #[test]
@@ -175,7 +175,7 @@ fn promise_a_changed_or_revoked_key_is_never_accepted() {
         assert!(type_keys(&mut model, "yes\n\n").is_empty());
         assert_eq!(model.dialog().expect("a dialog").1.choices(), [Choice::cancel()]);
         assert!(type_keys(&mut model, "y\n").is_empty());
-        assert_eq!(model.page, PageId::HostKeys);
+        assert_eq!(model.page, PageId::HOST_KEYS);
     }
 }
 

@@ -129,7 +129,7 @@ fn the_user_and_the_password_arrive_whenever_the_logins_ask() {
                 sent.retain(|reply| reply != "1 no");
                 assert_eq!(sent, ["2 qw? r1 "], "{keys:?} {old_at} {new_at}");
                 let_in(&mut model);
-                assert_eq!(model.page, PageId::Certificates);
+                assert_eq!(model.page, PageId::CERTIFICATES);
             }
         }
     }
@@ -141,7 +141,7 @@ fn a_login_that_needs_no_password_does_not_take_the_field_away() {
     assert!(type_keys(&mut model, "qwer").is_empty());
     assert_shows(&model, "▸ Password   ••••");
     type_keys(&mut model, "\n");
-    assert_eq!(model.page, PageId::Certificates);
+    assert_eq!(model.page, PageId::CERTIFICATES);
 }
 
 #[test]
@@ -333,7 +333,7 @@ fn a_login_that_may_have_waited_for_the_user_has_no_time() {
 #[test]
 fn the_password_comes_first_if_every_machine_was_typed_with_its_user() {
     for (second, focus) in [("ops@", "▸ Password"), ("jo@", "▸ Password"), ("", "▸ User")] {
-        let mut model = Model::from(Context { page: PageId::Nodes, ..Context::default() });
+        let mut model = Model::from(Context { page: PageId::NODES, ..Context::default() });
         let lines = format!("ops@{}\n{second}{}\nops@{}\n", host(1), host(2), host(3));
         update(&mut model, Msg::Paste(lines));
         type_keys(&mut model, "\nquince");

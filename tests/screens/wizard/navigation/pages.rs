@@ -150,7 +150,7 @@ pub(crate) fn etcd() -> Model {
         );
     }
     (0..2).for_each(|_| key(&mut model, KeyCode::Enter));
-    assert_eq!(model.page, PageId::Etcd);
+    assert_eq!(model.page, PageId::ETCD);
     model
 }
 

@@ -1,5 +1,7 @@
-//! The member table. `row` and `column` are its model. `panel` draws it on the pages, and `listing`
-//! prints it like etcdctl, for `t` and for the summary after the screen has closed.
+//! The member table. `row` and `column` are its model, and `panel` draws it on the pages.
+//!
+//! `listing` is for `t`, and for the summary after the screen has closed. It has only etcdctl's
+//! columns: in etcdctl's own format, or else in a narrow one that is made from the model.
 
 mod column;
 mod listing;

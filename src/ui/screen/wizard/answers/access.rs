@@ -50,7 +50,7 @@ pub(crate) enum Phase {
 }
 
 pub(crate) fn is_open(cx: &Context) -> bool {
-    matches!(cx.page, PageId::HostKeys | PageId::Access)
+    matches!(cx.page, PageId::HOST_KEYS | PageId::ACCESS)
 }
 
 /// Whether any login needs something from the user.
@@ -76,7 +76,7 @@ pub(crate) fn open(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
 pub(crate) fn reopen(answers: &mut Answers) -> Vec<Effect> {
     answers.access.phase = Phase::Editing;
     let mut effects = enter(answers);
-    effects.push(Effect::Open(Destination::Page(PageId::Access)));
+    effects.push(Effect::Open(Destination::Page(PageId::ACCESS)));
     effects
 }
 
@@ -98,7 +98,7 @@ pub(crate) fn open_next_page(cx: &Context, answers: &mut Answers) -> Vec<Effect>
     if access.phase == Phase::Editing {
         access.phase = Phase::Untouched;
     }
-    let page = if keys::untrusted(answers).is_empty() { PageId::Access } else { PageId::HostKeys };
+    let page = if keys::untrusted(answers).is_empty() { PageId::ACCESS } else { PageId::HOST_KEYS };
     vec![Effect::Open(Destination::Page(page))]
 }
 

@@ -40,8 +40,7 @@ pub struct Draft {
     /// The user has chosen the certificates that are on the nodes.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub uses_node_certificates: bool,
-    /// The etcd page's fields: name, folder, token, `data_dir`, `used_for`, purpose, source,
-    /// backups, recommended.
+    /// The etcd page's answers, under the keys of `etcd::stored`.
     pub etcd: BTreeMap<String, String>,
     /// The addresses that the firewalls admit, as typed.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -130,14 +129,14 @@ impl Draft {
     pub(crate) fn restore(self, cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
         self.fill_in(answers);
         let last_page = PAGES.get(self.done).or(PAGES.last()).map(|(page, _)| *page);
-        answers.etcd.has_purpose |= matches!(last_page, Some(PageId::Etcd | PageId::Clients));
+        answers.etcd.has_purpose |= last_page.is_some_and(order::may_save);
 
         let mut effects = match last_page {
             Some(page) => go_to(cx, answers, self.resume_page(page)),
             None => Vec::new(),
         };
         // Read the certificate folder whichever page opens, or it would be treated as unset.
-        if cx.page != PageId::Certificates {
+        if cx.page != PageId::CERTIFICATES {
             effects.extend(certificates::on_open(cx, answers));
         }
         effects
@@ -147,10 +146,10 @@ impl Draft {
     /// and Clients may have nothing to ask: the wizard starts one page earlier.
     fn resume_page(&self, last_page: PageId) -> PageId {
         match last_page {
-            PageId::Access => PageId::Nodes,
+            PageId::ACCESS => PageId::NODES,
             // The files may have changed, and so the user has to see them again.
-            PageId::Etcd | PageId::Clients if self.uses_node_certificates => PageId::Certificates,
-            PageId::Clients => PageId::Etcd,
+            page if order::may_save(page) && self.uses_node_certificates => PageId::CERTIFICATES,
+            page if order::may_save(page) => PageId::ETCD,
             page => page,
         }
     }
@@ -185,12 +184,12 @@ mod tests {
 
     #[test]
     fn a_restored_certificate_folder_is_read_again_and_never_ignored() {
-        let mut model = Model::from(Context { page: PageId::Etcd, ..Context::default() });
+        let mut model = Model::from(Context { page: PageId::ETCD, ..Context::default() });
         model.answers.certificates.restore_folder("~/of-our-ca");
         let draft = Draft::unless_empty(&model, &model.answers).unwrap();
         let mut restored = Model::default();
         let effects = draft.restore(&mut restored.cx, &mut restored.answers);
-        assert_eq!(restored.page, PageId::Etcd);
+        assert_eq!(restored.page, PageId::ETCD);
         let folder = "~/of-our-ca";
         let read =
             |e: &Effect| matches!(e, Effect::Job(WizardJob::ReadFolder(w)) if w.folder == folder);

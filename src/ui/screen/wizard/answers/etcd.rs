@@ -7,16 +7,14 @@ mod setting;
 mod stored;
 pub mod version;
 
-use std::path::PathBuf;
-
 pub use self::{
     machines::{Machine, SurveyState, SurveySummary, machines, package_version, warnings},
     purpose::Purpose,
     setting::Setting,
 };
-use super::{certificates, clients};
+use super::certificates;
 use crate::{
-    app::new_cluster::{NewCluster, SaveError, Source},
+    app::new_cluster::Source,
     cluster::{
         self, Cluster, Identity, Member,
         backup::BackupPolicy,
@@ -25,9 +23,9 @@ use crate::{
     },
     logic::{side_ports, spec::Application, steps::verify::history::AUTO_COMPACTION},
     ui::screen::{
-        frame::{Context, Destination, PageId},
+        frame::{Destination, PageId},
         kit::Field,
-        wizard::{Answers, Effect, Outcome, WizardDialog, WizardJob},
+        wizard::{Answers, Effect},
     },
 };
 
@@ -227,97 +225,8 @@ pub fn predict_ids(answers: &Answers) -> Option<Identity> {
     cluster(answers).ok().map(|cluster| Identity::predict(&cluster))
 }
 
-/// Saves the cluster, or shows the first validation error.
-pub(crate) fn save(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
-    if answers.certificates.on_nodes.is_fetching {
-        return Vec::new();
-    }
-
-    match new_cluster(answers) {
-        Ok(cluster) => {
-            answers.certificates.on_nodes.is_fetching =
-                matches!(cluster.source, Source::OnNodes(_));
-            vec![Effect::Job(WizardJob::Save { answers: Box::new(cluster), move_aside: false })]
-        }
-        Err(message) => {
-            cx.notice = Some(message);
-            Vec::new()
-        }
-    }
-}
-
-/// All answers, or the first validation error.
-fn new_cluster(answers: &Answers) -> Result<NewCluster, String> {
-    let cluster = cluster(answers)?;
-    let etcd = section(answers, &cluster)?;
-    let source = certificates::source(answers)?;
-    let firewall = clients::policy(answers)?;
-
-    let state = &answers.etcd;
-    Ok(NewCluster {
-        cluster,
-        etcd,
-        used_for: purpose::current(state),
-        is_lab: purpose::is_lab(state),
-        firewall,
-        folder: state.folder().to_owned(),
-        source,
-    })
-}
-
-/// What Enter does on the wizard's last page.
-pub(crate) fn describe_saving(answers: &Answers) -> String {
-    if answers.certificates.on_nodes.is_fetching {
-        return "Copying the certificates and keys to this computer.".to_owned();
-    }
-    let folder = answers.etcd.folder().trim_end_matches('/');
-    format!("Enter saves {folder}/cluster.toml, then checks the machines.")
-}
-
-/// Saves the cluster and moves the existing file aside, or else asks for another folder.
-pub(crate) fn on_file_exists(
-    cx: &mut Context,
-    answers: &mut Answers,
-    moves_aside: bool,
-) -> Vec<Effect> {
-    if !moves_aside {
-        return reject(
-            answers,
-            Setting::Folder,
-            "This folder has another cluster file.".to_owned(),
-        );
-    }
-
-    let mut effects = save(cx, answers);
-    for effect in &mut effects {
-        if let Effect::Job(WizardJob::Save { move_aside, .. }) = effect {
-            *move_aside = true;
-        }
-    }
-    effects
-}
-
-pub(crate) fn on_saved(
-    cx: &mut Context,
-    answers: &mut Answers,
-    result: Result<PathBuf, SaveError>,
-) -> Vec<Effect> {
-    answers.certificates.on_nodes.is_fetching = false;
-    match result {
-        Ok(file) => return answers.finish(Outcome::NewCluster(file)),
-        Err(SaveError::Exists { file }) => {
-            return vec![Effect::AskLater(WizardDialog::MoveAside { file })];
-        }
-        Err(SaveError::Release(message)) if matches!(cx.page, PageId::Etcd | PageId::Clients) => {
-            return reject(answers, Setting::Source, message);
-        }
-        Err(SaveError::Release(message) | SaveError::Other(message)) => cx.notice = Some(message),
-    }
-    Vec::new()
-}
-
 /// Opens the form of the settings, with `message` under a field.
 pub(crate) fn reject(answers: &mut Answers, setting: Setting, message: String) -> Vec<Effect> {
     answers.etcd.field_mut(setting).error = Some(message);
-    vec![Effect::Open(Destination::Page(PageId::Settings))]
+    vec![Effect::Open(Destination::Page(PageId::SETTINGS))]
 }

@@ -36,7 +36,7 @@ impl Access {
     /// Called after each host key, prompt and login result. Finishes what the user's Enter has
     /// begun, unless they have typed or moved since.
     pub(crate) fn follow_logins(&self, cx: &Context, answers: &mut Answers) -> Vec<Effect> {
-        if cx.page != PageId::Access {
+        if cx.page != PageId::ACCESS {
             return Vec::new();
         }
         if cx.overlay.is_some() || self.focused(cx, answers).is_none() {
@@ -217,7 +217,7 @@ impl Page<Answers> for Access {
             }
             Command::Back => {
                 answers.access.phase = Phase::Editing;
-                vec![Effect::Open(Destination::Page(PageId::HostKeys))]
+                vec![Effect::Open(Destination::Page(PageId::HOST_KEYS))]
             }
             Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
             _ => Vec::new(),

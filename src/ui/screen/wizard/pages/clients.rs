@@ -10,10 +10,7 @@ use crate::{
     ui::screen::{
         frame::{Context, Controls, Destination, Exit, Focus, Form, Page, Question, sidebar},
         kit::{Command, Field, KeyHint, Parts, RowWriter, Theme},
-        wizard::{
-            Answers, Effect,
-            answers::{clients, etcd},
-        },
+        wizard::{Answers, Effect, answers::clients, save},
     },
 };
 
@@ -101,9 +98,9 @@ impl Page<Answers> for Clients {
     fn status_line(&self, cx: &Context, answers: &Answers) -> String {
         let hint = match self.focused(cx, answers) {
             _ if answers.certificates.on_nodes.is_fetching => {
-                return etcd::describe_saving(answers);
+                return save::describe_saving(answers);
             }
-            Some(Item::Continue) => return etcd::describe_saving(answers),
+            Some(Item::Continue) => return save::describe_saving(answers),
             Some(Item::ThisComputer) => {
                 "etcdctl on this computer needs that. quorate can use SSH instead."
             }

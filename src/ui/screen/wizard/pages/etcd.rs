@@ -18,6 +18,7 @@ use crate::{
                 clients,
                 etcd::{self, Purpose, Setting},
             },
+            save,
         },
     },
 };
@@ -74,7 +75,7 @@ impl Form<Answers> for Etcd {
         state.set_purpose(state.purpose());
 
         if *item == Item::ChangeSettings {
-            return vec![Effect::Open(Destination::Page(PageId::Settings))];
+            return vec![Effect::Open(Destination::Page(PageId::SETTINGS))];
         }
         match Setting::first_error(answers) {
             Some((setting, message)) => etcd::reject(answers, setting, message),
@@ -105,12 +106,12 @@ impl Page<Answers> for Etcd {
     fn status_line(&self, cx: &Context, answers: &Answers) -> String {
         let hint = match self.focused(cx, answers) {
             _ if answers.certificates.on_nodes.is_fetching => {
-                return etcd::describe_saving(answers);
+                return save::describe_saving(answers);
             }
             Some(Item::Continue) if clients::is_asked(answers) => {
                 "Next: which machines the firewalls admit."
             }
-            Some(Item::Continue) => return etcd::describe_saving(answers),
+            Some(Item::Continue) => return save::describe_saving(answers),
             Some(Item::ChangeSettings) => {
                 "The name, token, data directory, version, mirror and backups."
             }

@@ -43,7 +43,7 @@ impl Settings {
     }
 
     fn close(&mut self, answers: &mut Answers) -> Vec<Effect> {
-        let mut effects = vec![Effect::Open(Destination::Page(PageId::Etcd))];
+        let mut effects = vec![Effect::Open(Destination::Page(PageId::ETCD))];
         if Setting::DataDir.check(answers).is_ok() && take(&mut self.has_new_data_dir) {
             effects.extend(nodes::retry_logins(answers));
         }

@@ -1,4 +1,5 @@
-//! The table's columns. To add one, add a variant here, and name it in a layout of `panel`.
+//! The table's columns. To add one, add a variant, and list it in `Column::READINGS`, or in a
+//! layout of `panel`.
 
 use ratatui::text::{Line, Span};
 
@@ -31,6 +32,9 @@ pub(super) enum Column {
 }
 
 impl Column {
+    /// The columns that only a wide panel has, and that *Vital signs* always shows.
+    pub(super) const READINGS: &[Self] = &[Self::Version, Self::Database, Self::Revision];
+
     pub(super) fn title(self) -> &'static str {
         match self {
             Self::Id => "ID",

@@ -31,10 +31,11 @@ type Layout = (Vec<Column>, usize);
 fn layouts(cx: &Context, has_responses: bool) -> impl Iterator<Item = Layout> {
     use Column as C;
     let listed = [C::Id, C::Status, C::Name, C::PeerUrls, C::ClientUrls, C::Role];
-    let extras = [C::Version, C::Database, C::Revision];
-    let known_extras = if polls::has_vitals(cx) { extras.len() } else { 2 };
-    let with_extras = |count| listed.into_iter().chain(extras.into_iter().take(count)).collect();
-    let mut wide: Vec<Vec<Column>> = (0..=known_extras).rev().map(with_extras).collect();
+    // A narrower panel drops these from the end. A log has no revisions.
+    let mut extras = Column::READINGS.to_vec();
+    extras.retain(|column| *column != C::Revision || polls::has_vitals(cx));
+    let with_extras = |count| [&listed, &extras[..count]].concat();
+    let mut wide: Vec<Vec<Column>> = (0..=extras.len()).rev().map(with_extras).collect();
     if has_responses {
         wide.push(vec![C::Id, C::Status, C::Name, C::PeerAddresses, C::ClientAddresses, C::Role]);
         wide.push(vec![C::Id, C::Status, C::Name, C::PeerUrls, C::Role]);
@@ -129,7 +130,7 @@ pub(crate) fn readings(
 ) -> Vec<Line<'static>> {
     use Column as C;
     let rows = row::current(cx, Some(times));
-    let layout = |limit| (vec![C::Name, C::Version, C::Database, C::Revision, C::Response], limit);
+    let layout = |limit| ([&[C::Name], C::READINGS, &[C::Response]].concat(), limit);
     // Unlike the panel, these lines cannot reach into the padding.
     let grid = Grid::fit(&rows, theme, (4..64).rev().map(layout), width.saturating_sub(1));
 

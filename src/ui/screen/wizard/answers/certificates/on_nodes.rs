@@ -149,7 +149,7 @@ pub(crate) fn advance(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
         return Vec::new();
     }
     // Access is skipped while the logins are still being tried, as they are in a resumed draft.
-    if cx.page == PageId::Certificates && !state.has_seen_access && access::has_prompts(cx, answers)
+    if cx.page == PageId::CERTIFICATES && !state.has_seen_access && access::has_prompts(cx, answers)
     {
         answers.certificates.on_nodes.search = Search::Off;
         return access::open(cx, answers);
@@ -192,7 +192,7 @@ pub(crate) fn on_searched(
 
 fn finish(cx: &Context, answers: &mut Answers, result: SearchResult) -> Vec<Effect> {
     let has_lab_files = result.offers.iter().any(|offer| offer.is_in_home && offer.has_lab_names());
-    if has_lab_files && cx.page == PageId::Certificates {
+    if has_lab_files && cx.page == PageId::CERTIFICATES {
         purpose::propose_lab(&mut answers.etcd);
     }
 
@@ -225,7 +225,7 @@ fn finish(cx: &Context, answers: &mut Answers, result: SearchResult) -> Vec<Effe
     let continues =
         std::mem::take(&mut state.on_nodes.continues_if_empty) && result.offers.is_empty();
     state.on_nodes.search = Search::Done(result);
-    if continues && cx.page == PageId::Certificates {
+    if continues && cx.page == PageId::CERTIFICATES {
         vec![Effect::Open(Destination::Next)]
     } else {
         Vec::new()

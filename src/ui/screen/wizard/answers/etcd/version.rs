@@ -43,7 +43,7 @@ pub(super) fn etcd(state: &State) -> Result<Etcd, String> {
 /// Stops proposing the package if a machine cannot install it. An open form keeps its text.
 pub(crate) fn avoid_package(cx: &Context, answers: &mut Answers) {
     answers.etcd.avoids_package = machines::package_obstacle(answers).is_some();
-    if cx.page != PageId::Settings {
+    if cx.page != PageId::SETTINGS {
         answers.etcd.update_defaults();
     }
 }

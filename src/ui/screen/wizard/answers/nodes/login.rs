@@ -181,5 +181,5 @@ pub(crate) fn on_route_resolved(
         nodes.logins.entry(address).or_insert(LoginResult::Pending);
     }
 
-    if nodes.is_waiting && cx.page == PageId::Nodes { super::submit(answers) } else { Vec::new() }
+    if nodes.is_waiting && cx.page == PageId::NODES { super::submit(answers) } else { Vec::new() }
 }
