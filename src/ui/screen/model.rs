@@ -43,7 +43,7 @@ use crate::{
 /// An effect of any folder.
 pub type Effect = frame::Effect<Job, Dialog>;
 
-/// Takes one folder's effects among those of all.
+/// Converts one folder's effects into the type that `update` returns.
 pub(crate) fn widen<J, D>(effects: impl IntoIterator<Item = frame::Effect<J, D>>) -> Vec<Effect>
 where
     Job: From<J>,

@@ -87,7 +87,7 @@ impl<J, D> Effect<J, D> {
         matches!(self, Self::Ask(_) | Self::AskLater(_) | Self::AskShared(_))
     }
 
-    /// The same effect among the jobs and dialogs of all folders.
+    /// The same effect, with the job and dialog types that wrap those of all folders.
     pub(crate) fn widen<K: From<J>, E: From<D>>(self) -> Effect<K, E> {
         match self {
             Self::Open(destination) => Effect::Open(destination),

@@ -28,7 +28,10 @@ pub enum Dialog {
     Lab(LabDialog),
 }
 
-wrap!(Dialog: Shared(SharedDialog), Run(RunDialog), Wizard(WizardDialog), Cluster(ClusterDialog), Lab(LabDialog));
+wrap!(
+    Dialog: Shared(SharedDialog), Run(RunDialog), Wizard(WizardDialog), Cluster(ClusterDialog),
+    Lab(LabDialog)
+);
 
 #[derive(Clone, Debug)]
 pub struct OpenDialog {

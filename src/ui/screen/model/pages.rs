@@ -2,7 +2,7 @@
 
 use crate::ui::screen::{cluster, frame::PageId, lab, run, wizard};
 
-/// The pages of each folder. [`Context::page`](super::Context) selects the current one.
+/// The pages of each folder. `Context::page` selects the current one.
 #[derive(Debug, Default)]
 pub struct Pages {
     pub run: run::pages::Pages,
@@ -28,7 +28,9 @@ impl Pages {
 /// in front of its arguments: `page!(model, sidebar_title())`, or `page!(mut model, on_open())`.
 /// A `mut` call that returns no effects ends with the function that converts its result.
 macro_rules! page {
-    (mut $model:expr, $method:ident($($argument:expr),*)) => { page!(mut $model, $method($($argument),*), $crate::ui::screen::model::widen) };
+    (mut $model:expr, $method:ident($($argument:expr),*)) => {
+        page!(mut $model, $method($($argument),*), $crate::ui::screen::model::widen)
+    };
     (mut $model:expr, $($call:tt)+) => { page!(@get_mut &mut *$model, $($call)+) };
     (@$get:ident $model:expr, $method:ident($($argument:expr),*), $convert:expr) => {{
         let Model { cx, pages, pacing, answers, live, lab, .. } = $model;

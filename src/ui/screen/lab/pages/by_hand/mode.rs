@@ -9,7 +9,7 @@ pub(crate) enum Mode {
     Setup(Step),
     /// One step on one node.
     Step(Step),
-    /// A repair or an exercise, with the checklist of [`LabState::shell`](crate::ui::screen::lab::LabState).
+    /// A repair or an exercise, with the checklist of `LabState::shell`.
     #[default]
     Repair,
     /// A replay of an exercise that the current course lacks, so it has no checklist.
