@@ -46,6 +46,8 @@ pub(crate) fn a_start_with_a_wrong_token_is_named_and_undone(lab: &Lab) {
     run_step(&mut student, "Configure");
 
     student.open_shell();
+    // A start counts as too early only once the checklist has an open task.
+    student.wait_for("etcd can read its key");
     let settings = settings_command(lab).replace("<%= $internal_ip %>", &lab.address("icc-etcd-1"));
     student.run_command(&settings.replace("etcd-cluster-0", "etcd-cluster-1"));
     student.run_command("sudo mv etcd.default /etc/default/etcd; sudo systemctl start etcd");
