@@ -49,7 +49,7 @@ pub struct State {
 
     /// Run time of the next event.
     pub next_ms: Option<u64>,
-    /// Whether an [`Effect::Seek`] is in flight.
+    /// Whether an `Effect::Seek` is in flight.
     pub seek_pending: bool,
     /// Whether the replay covers another screen, and returns to it when closed.
     pub nested: bool,

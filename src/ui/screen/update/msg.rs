@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-/// An input to the screen: a key, a run event, or the result of an [`Effect`].
+/// An input to the screen: a key, a run event, or the result of an effect.
 pub enum Msg {
     /// Time since the screen opened: the first message of every batch.
     Tick(Duration),
@@ -28,13 +28,13 @@ pub enum Msg {
     Paste(String),
     /// An event of the run.
     Run(Box<Record>),
-    /// The result of [`Effect::Seek`].
+    /// The result of `Effect::Seek`.
     SeekDone(Box<SeekResult>),
-    /// The result of [`Effect::OpenReplay`].
+    /// The result of `Effect::OpenReplay`.
     ReplayLoaded(Result<Box<LoadedReplay>, JobError>),
-    /// A [`Job`] is still running, and reports its progress.
+    /// A job is still running, and reports its progress.
     Progress(JobProgress),
-    /// A [`Job`] has finished.
+    /// A job has finished.
     Done(JobResult),
     /// More of a replay's log was read.
     LogExtended {

@@ -14,7 +14,7 @@ use crate::ui::screen::{
     },
 };
 
-/// The fields are in [`Context::answers`].
+/// The fields are in [`Answers`].
 #[derive(Debug, Default)]
 pub struct Access {
     focus: Focus<Item>,

@@ -17,7 +17,7 @@ use crate::{
     },
 };
 
-/// The keys are in [`Context::answers`].
+/// The keys are in [`Answers`].
 #[derive(Debug, Default)]
 pub struct HostKeys {
     focus: Focus<Button>,
