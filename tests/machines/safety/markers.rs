@@ -13,7 +13,7 @@ use crate::{
         lab::{Lab, wait_until},
         mirror::{CUT, private_mirror},
         releases::{VERSION, releases},
-        scenario::{N1, Scenario},
+        scenario::{N1, N2, N3, Scenario},
         screen::DOWN,
         wizard::{self, CERTIFICATES_PAGE, ETCD_PAGE, LOGIN_PAGE, NODES_PAGE, continue_to},
     },
@@ -186,6 +186,11 @@ fn diagnose_and_share(audit: &mut Audit<'_>) {
 
 /// Returns the first code (RFC 4226, appendix D). Only one node asks, so the prompts have an order.
 fn require_code_and_sudo_password(lab: &Lab) -> String {
+    // After a refused sudo password, a node that is slower than the first would ask for its own.
+    for node in [N2, N3] {
+        lab.run_on(node, "echo 'ops ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ops\n");
+    }
+
     install_packages_on(lab, N1, &["libpam-oath"]);
     lab.run_on(
         N1,
