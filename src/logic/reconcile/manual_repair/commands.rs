@@ -110,13 +110,16 @@ pub(super) fn change_members(
     removed: impl IntoIterator<Item = MemberId>,
     added: Option<&Service>,
 ) -> Option<String> {
-    let mut requests: Vec<_> =
-        removed.into_iter().map(|id| format!("member remove {id}")).collect();
+    let etcdctl = etcdctl(service);
+    let mut commands: Vec<_> =
+        removed.into_iter().map(|id| format!("{etcdctl} member remove {id}")).collect();
     if let Some(added) = added {
         let urls = quote(added.etcd.setting(PEER_URLS)?);
-        requests.push(format!("member add {} --peer-urls {urls}", quote(name(added))));
+        // etcd adds no member until all others have been connected for five seconds, and the repair
+        // before this one may just have started one of them.
+        commands.push("sleep 5".to_owned());
+        commands.push(format!("{etcdctl} member add {} --peer-urls {urls}", quote(name(added))));
     }
-    let mut commands = requests.iter().map(|request| format!("{} {request}", etcdctl(service)));
     Some(format!("{}; {}", export(service, etcd)?, commands.join(" && ")))
 }
 
