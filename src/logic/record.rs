@@ -130,6 +130,9 @@ pub enum Detail {
     /// The tasks of a setup that has not started. Logged only if the user asks to see them.
     SetupScripts {
         tasks: Vec<(MemberName, TaskPlan)>,
+        /// What a user would type instead, on each node.
+        #[serde(default)]
+        commands: BTreeMap<MemberName, Vec<String>>,
     },
     /// With a node's survey, if its member has answered.
     Leadership {

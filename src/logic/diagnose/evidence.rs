@@ -15,7 +15,9 @@ use crate::{
             CONNECT,
             inspect::FATAL,
             path_problem::{self, PathProblem},
+            process::UNIT,
             route::{self, Route},
+            service::Service,
             wal::HAS_NO_DATA,
         },
     },
@@ -88,6 +90,7 @@ pub enum UnitState {
 pub fn script(cluster: &Cluster, member: &Member, errors: &[String]) -> Script {
     let peers = cluster.members.iter().filter(|other| other.name != member.name);
     Script::builder()
+        .var("etcd_unit", UNIT)
         .var("data", cluster.data_dir.display())
         .var("own", member.address)
         .var("errors", errors.join("\n"))
@@ -108,13 +111,39 @@ pub fn script(cluster: &Cluster, member: &Member, errors: &[String]) -> Script {
 
 /// The quick part of [`script`], for a status poll: only etcd's unit and its log.
 pub fn unit_script(cluster: &Cluster) -> Script {
-    let script = Script::builder().var("data", cluster.data_dir.display()).include(FATAL);
-    script.include(HAS_NO_DATA).include(include_str!("evidence/unit.sh")).build()
+    let script = Script::builder().var("etcd_unit", UNIT).var("data", cluster.data_dir.display());
+    script.include(FATAL).include(HAS_NO_DATA).include(include_str!("evidence/unit.sh")).build()
+}
+
+/// The part of [`script`] that needs no other node, for a unit that someone else has written.
+pub fn service_script(service: &Service) -> Script {
+    Script::builder()
+        .var("etcd_unit", &service.unit)
+        .var("data", &service.data_dir)
+        .var("user", &service.user)
+        .var("program", &service.etcd.executable)
+        .var("errors", "")
+        .include(FATAL)
+        .include(path_problem::FUNCTIONS)
+        .include(HAS_NO_DATA)
+        .include(include_str!("evidence/unit.sh"))
+        .include(include_str!("evidence/paths.sh"))
+        .build()
+        .with_timeout(TIMEOUT)
 }
 
 impl Evidence {
     pub fn parse(cluster: &Cluster, member: &Member, output: &str) -> Self {
-        let mut evidence = Self { properties: Properties::new(cluster, member), ..Self::default() };
+        Self { properties: Properties::new(cluster, member), ..Self::default() }.with_lines(output)
+    }
+
+    /// Parses the output of [`service_script`].
+    pub fn parse_service(output: &str) -> Self {
+        Self::default().with_lines(output)
+    }
+
+    fn with_lines(self, output: &str) -> Self {
+        let mut evidence = self;
         let pair = |(first, second): (&str, &str)| (first.to_owned(), second.to_owned());
         for (key, rest) in output.lines().filter_map(|line| line.split_once(' ')) {
             match key {
@@ -153,6 +182,16 @@ impl Evidence {
         self.unit.get(name).map(String::as_str)
     }
 
+    fn is_from_systemd(&self, line: &str) -> bool {
+        line.contains(self.property("Id").unwrap_or(UNIT))
+    }
+
+    /// The problem with a path that explains why etcd has ended, and etcd's error about it.
+    pub fn failed_path(&self) -> Option<(&PathProblem, String)> {
+        let error = self.decisive_line().filter(|_| self.state() == UnitState::Failed)?;
+        Some((self.path_problems.iter().find(|problem| problem.explains(&error))?, error))
+    }
+
     pub fn state(&self) -> UnitState {
         let is_restarting =
             self.property("SubState").is_some_and(|s| s.starts_with("auto-restart"));
@@ -171,7 +210,7 @@ impl Evidence {
     /// The lines to show as etcd's log, systemd's last.
     pub fn recent_log(&self) -> Vec<String> {
         let (systemd, etcd): (Vec<_>, Vec<_>) =
-            self.log.iter().cloned().partition(|line| line.contains("etcd.service"));
+            self.log.iter().cloned().partition(|line| self.is_from_systemd(line));
         [self.earlier_log.clone(), etcd, systemd].concat()
     }
 
@@ -221,8 +260,7 @@ impl Evidence {
         let find = |marks: &[&str]| {
             self.log.iter().find(|line| marks.iter().any(|mark| line.contains(mark)))
         };
-        let is_from_systemd = |line: &&String| line.contains("etcd.service");
-        let last_from_etcd = || self.log.iter().rev().find(|line| !is_from_systemd(line));
+        let last_from_etcd = || self.log.iter().rev().find(|line| !self.is_from_systemd(line));
 
         let line = (self.fatal.as_ref())
             .or_else(|| find(&[".service: Failed to ", ".service: Failed at step"]))

@@ -8,6 +8,7 @@ use crate::{
     logic::{
         findings::{self, Diagnosis, FindingId, Key, Tag, Variant, found, values},
         status::DownCause,
+        steps::preflight::paths,
     },
 };
 
@@ -145,6 +146,28 @@ fn cause_of_failure(
         ),
         logged => logged,
     }
+}
+
+/// Why a member cannot run, as far as its own node shows that. `then` is appended to the command
+/// that repairs a path.
+pub fn own_cause(name: &MemberName, evidence: &Evidence, then: &str) -> Option<Diagnosis> {
+    let by_path = || {
+        let (problem, _) = evidence.failed_path()?;
+        paths::describe(name, problem, &format!("etcd on {name} cannot start"), then).or_else(
+            || {
+                let (path, actual) =
+                    (&problem.place, evidence.properties.permissions(&problem.place)?);
+                let values = values!(path = path, actual = actual, owner = "", mode = "");
+                Some(found(Key::PATH_DENIED, Some(name), values))
+            },
+        )
+    };
+    let by_log = || {
+        let line = evidence.decisive_line();
+        let has_failed = evidence.state() == UnitState::Failed;
+        cause_of_failure(name, evidence, line.as_deref()).filter(|_| has_failed)
+    };
+    observed_cause(name, evidence).or_else(by_path).or_else(by_log)
 }
 
 /// Why a polled member is down. `None` if its unit shows nothing wrong.

@@ -22,6 +22,9 @@ pub struct ManualStep {
     /// Sentences to read first; often empty.
     #[serde(default)]
     pub caution: String,
+    /// The user has to correct something first, for which quorate has no command.
+    #[serde(default)]
+    pub follows_own_work: bool,
 }
 
 impl ManualStep {
@@ -84,6 +87,7 @@ impl Diagnosis {
                 purpose: fill(&step.purpose)?,
                 commands: fill(&step.commands)?,
                 caution: fill(&step.caution)?,
+                follows_own_work: step.follows_own_work,
             })
         });
         let mut steps = steps.collect::<Option<Vec<_>>>().unwrap_or_default();

@@ -3,6 +3,7 @@
 //! quorate's operations need its own unit and files, and a takeover needs a healthy cluster. So the
 //! owner makes this repair first, with the members' own programs and settings.
 
+mod cause;
 mod commands;
 #[cfg(test)]
 mod tests;
@@ -11,9 +12,10 @@ use std::collections::BTreeMap;
 
 use itertools::Itertools;
 
+use self::cause::Cause;
 use super::quota::{QUOTA_VARIABLE, parse_quota};
 use crate::{
-    cluster::{MemberName, url::host_of},
+    cluster::{MemberId, MemberName, url::host_of},
     event::{observation::KnownMember, words::list},
     logic::{
         findings::{Diagnosis, Key, found, journal, values},
@@ -81,6 +83,7 @@ impl<'a> UnmanagedNodes<'a> {
         let repair = self
             .lone_survivor()
             .or_else(|| self.without_other_clusters())
+            .or_else(|| self.blocked())
             .or_else(|| self.stopped())
             .or_else(|| self.full())
             .or_else(|| self.removed())
@@ -203,24 +206,44 @@ impl<'a> UnmanagedNodes<'a> {
             .then(|| found(Key::REPAIR_FIRST_MAJORITY_DOWN, None, values!(nodes = names(&unseen))))
     }
 
+    /// A member whose process is suspended, or waits for its database.
+    fn blocked(&self) -> Option<Diagnosis> {
+        let mut causes = self.nodes().filter_map(|node| Cause::find(node.name, node.service));
+        Some(causes.find(Cause::blocks_process)?.repair(None))
+    }
+
+    /// The node's ID in the list of a member that has a quorum. Damaged data may not show its owner.
+    fn listed_id(&self, node: Node<'_>) -> Option<MemberId> {
+        let (_, etcd) = self.serving()?;
+        let is_own = |entry: &&KnownMember| match node.service.owner() {
+            Some((id, _)) => entry.id == id,
+            None => node.service.data.is_some() && node.is(entry),
+        };
+        etcd.members.iter().find(is_own).map(|entry| entry.id)
+    }
+
     fn stopped(&self) -> Option<Diagnosis> {
-        let is_member = |service: &Service| {
-            let Some((id, _)) = service.owner() else { return false };
-            match self.serving() {
-                Some((_, etcd)) => etcd.members.iter().any(|entry| entry.id == id),
-                // The etcd that the package starts is no member of a larger cluster.
-                None => self.nodes.len() == 1 || service.initial_members().next().is_some(),
+        let is_member = |node: Node<'_>| match self.serving() {
+            Some(_) => self.listed_id(node).is_some(),
+            // The etcd that the package starts is no member of a larger cluster.
+            None => {
+                node.service.owner().is_some()
+                    && (self.nodes.len() == 1 || node.service.initial_members().next().is_some())
             }
         };
         let stopped =
-            || self.nodes().filter(|node| node.facts.process.is_none() && is_member(node.service));
-        let first = stopped().min_by_key(|node| !is_only_stopped(node.service))?;
-        if !is_only_stopped(first.service) {
-            return Some(cannot_start(first.name, first.service, self.serving().is_some()));
+            || self.nodes().filter(|node| node.facts.process.is_none() && is_member(*node));
+        let first = stopped().min_by_key(|node| !is_only_stopped(node.name, node.service))?;
+        if !is_only_stopped(first.name, first.service) {
+            // The lone members that a package starts have the same IDs, but share no data.
+            let replaceable = self
+                .listed_id(first)
+                .filter(|id| self.serving().is_some_and(|(_, etcd)| etcd.id != *id));
+            return Some(cannot_start(first.name, first.service, replaceable));
         }
 
         let alike = stopped().filter(|node| {
-            node.service.unit == first.service.unit && is_only_stopped(node.service)
+            node.service.unit == first.service.unit && is_only_stopped(node.name, node.service)
         });
         Some(start(first.service, &alike.map(|node| node.name).collect::<Vec<_>>()))
     }
@@ -302,6 +325,23 @@ pub fn expiry(nodes: &[&str]) -> Option<Diagnosis> {
         .then(|| found(Key::REPAIR_FIRST_EXPIRED, None, values!(nodes = list(nodes))))
 }
 
+/// The package's unit, if it is masked beside data that clients have used. systemd shows no settings
+/// for a masked unit, so it is not among the [`UnmanagedNodes`].
+pub(super) fn masked_unit(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Option<Diagnosis> {
+    let is_masked = |facts: &Facts| {
+        facts.unit.get("LoadState").is_some_and(|state| state == "masked")
+            && facts.package.is_some()
+            && facts.process.is_none()
+            && facts.queries.attempt.found().is_some_and(|attempt| !attempt.content.is_unused())
+    };
+    let masked = surveys.iter().filter(|(_, node)| is_masked(&node.facts));
+    let nodes: Vec<_> = masked.map(|(name, _)| name).collect();
+    let command = "systemctl unmask etcd && systemctl unmask --runtime etcd && systemctl start --no-block etcd";
+    (!nodes.is_empty()).then(|| {
+        found(Key::REPAIR_FIRST_STOPPED, None, values!(nodes = list(&nodes), command = command))
+    })
+}
+
 /// Whether someone else's etcd runs with TLS, and with a certificate that has expired.
 pub(super) fn has_expired(facts: &Facts) -> bool {
     facts.process.is_some()
@@ -318,7 +358,7 @@ pub fn first_machine(host: &str, service: &Service) -> Option<Diagnosis> {
 
     let dir = &service.data_dir;
     let advice = match (service.data, peers.first()) {
-        (Some(_), _) if !is_only_stopped(service) => cannot_start(host, service, false),
+        (Some(_), _) if !is_only_stopped(host, service) => cannot_start(host, service, None),
         (Some(_), None) => start(service, &[host]),
         (Some(_), Some(_)) => {
             let command = commands::start(service);
@@ -354,8 +394,9 @@ fn join(node: Node<'_>, others: &[&KnownMember]) -> Option<Diagnosis> {
     Some(found(Key::REPAIR_FIRST_JOIN, None, values))
 }
 
-fn is_only_stopped(service: &Service) -> bool {
+fn is_only_stopped(node: &str, service: &Service) -> bool {
     service.failure.is_none()
+        && Cause::find(node, service).is_none()
         && !service.lacks_program
         && service.wrong_owner.is_none()
         && service.downgrade().is_none()
@@ -369,7 +410,8 @@ fn start(service: &Service, nodes: &[&str]) -> Diagnosis {
     )
 }
 
-fn cannot_start(node: &str, service: &Service, has_quorum: bool) -> Diagnosis {
+/// `replaceable` is the member's ID, if the others have a quorum, and so all the data.
+fn cannot_start(node: &str, service: &Service, replaceable: Option<MemberId>) -> Diagnosis {
     if let Some((version, data)) = service.downgrade() {
         let series = format!("{}.{}", data.major, data.minor);
         let values = values!(
@@ -386,11 +428,17 @@ fn cannot_start(node: &str, service: &Service, has_quorum: bool) -> Diagnosis {
         return found(Key::REPAIR_FIRST_OWNER, None, values);
     }
 
+    if !service.lacks_program
+        && let Some(cause) = Cause::find(node, service)
+    {
+        return cause.repair(replaceable);
+    }
+
     let member = format!("{}/member", service.data_dir);
     let dirs: Vec<_> = [&member].into_iter().chain(&service.etcd.wal_dir).collect();
     let key = if service.lacks_program {
         Key::REPAIR_FIRST_NO_PROGRAM
-    } else if has_quorum {
+    } else if replaceable.is_some() {
         Key::REPAIR_FIRST_MAY_REJOIN
     } else {
         Key::REPAIR_FIRST_FAILED

@@ -156,29 +156,21 @@ impl EarlierAttempt {
 }
 
 /// Whether the setup's own tasks deal with the node: it has no etcd, an unused one in the package's
-/// unit, or only data that is not in the way.
+/// unit, or only unused data that is not in the way.
 fn is_replaced_by_setup(cluster: &Cluster, facts: &Facts) -> bool {
     let Some(attempt) = facts.queries.attempt.found() else { return true };
     let nested = attempt::nested_dirs(cluster, facts);
     if attempt.is_ending || attempt.data_dirs.iter().any(|dir| nested.contains(&dir.into())) {
         return false;
     }
-    let has_own_unit = facts.queries.services().any(|unit| {
-        let dir = Path::new(&unit.data_dir);
-        let is_surveyed = dir == cluster.data_dir
-            || facts.elsewhere.as_ref().is_some_and(|other| other.dir == dir);
-        unit.etcd.is_foreign() || (unit.data.is_some() && !is_surveyed)
-    });
-    if has_own_unit && !attempt.content.is_unused() {
+    if !attempt.content.is_unused() {
         return false;
     }
     if facts.process.is_none() && facts.data.is_none() && !facts.has_settings() {
         return true;
     }
 
-    attempt.content.is_unused()
-        && !facts.is_foreign()
-        && facts.running().is_none_or(RunningEtcd::is_fresh)
+    !facts.is_foreign() && facts.running().is_none_or(RunningEtcd::is_fresh)
 }
 
 fn key_count(surveys: &Surveys) -> Option<usize> {

@@ -118,7 +118,7 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         Action::SaveSnapshot if node.facts.needs_tls_move() => vec![tls_move::back_up(node)],
         Action::SaveSnapshot => vec![save::before_upgrade(node)],
         Action::StageRestore => {
-            let mut tasks = vec![data_dir::create(node.cluster)];
+            let mut tasks = vec![data_dir::create(node.cluster, node.facts)];
             if let Some(record) = &assignment.restore
                 && let Some(snapshot) = node.inputs.request.operation.snapshot()
             {
@@ -146,7 +146,7 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         }
         Action::SetPermissions => configure::permissions(node).into(),
         Action::CreateDataDir if node.moves_data_from().is_some() => {
-            vec![data_dir::create(node.cluster)]
+            vec![data_dir::create(node.cluster, node.facts)]
         }
         Action::CreateDataDir => Vec::new(),
 

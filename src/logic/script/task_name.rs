@@ -16,6 +16,9 @@ pub const CLIENT_CERT: &str = "client-cert";
 pub const CLIENT_KEY: &str = "client-key";
 pub const ROOT_USER_CERT: &str = "root-user-cert";
 pub const ROOT_USER_KEY: &str = "root-user-key";
+/// The tasks that each put one file into /etc/etcd.
+pub const TLS_FILES: [&str; 8] =
+    [CA, CERTIFICATE, KEY, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, ROOT_USER_CERT, ROOT_USER_KEY];
 pub const ROLL_BACK: &str = "roll-back";
 
 // Install, from packages.

@@ -30,7 +30,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
 }
 
 pub(crate) fn permissions(node: &NodeContext<'_>) -> [Task; 2] {
-    [data_dir::create(node.cluster), key_permissions(node.inputs)]
+    [data_dir::create(node.cluster, node.facts), key_permissions(node.inputs)]
 }
 
 pub(crate) fn move_foreign_data(node: &NodeContext<'_>) -> Option<Task> {

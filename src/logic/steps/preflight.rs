@@ -377,16 +377,29 @@ fn data_elsewhere(node: &NodeContext<'_>) -> Option<Diagnosis> {
         .then(|| node_finding(node, Key::DATA_ELSEWHERE, values!(dir = words::list(&dirs))))
 }
 
-/// Stops at data that a stopped unit may still use.
+/// Stops at data that clients have used, and that no readable unit names.
 fn hidden_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let HiddenData { unit, dirs } = node.facts.queries.hidden_data.found()?;
     let dirs: Vec<_> =
         dirs.iter().filter(|dir| !Path::new(dir).starts_with(&node.cluster.data_dir)).collect();
-    let renames = dirs.iter().map(|dir| format!("mv -T {0}/member {0}/member.old", quote(dir)));
-    let disable = format!("systemctl disable {}", quote(unit));
-    let command = renames.chain([disable]).collect::<Vec<_>>().join(" && ");
-    let values = values!(dir = words::list(&dirs), unit = unit, command = command);
-    (!dirs.is_empty()).then(|| node_finding(node, Key::STOPPED_ETCD, values))
+    let renames = dirs.iter().map(|dir| format!("mv -T --backup=numbered {0}/member {0}/member.old", quote(dir)));
+    let disable = unit.iter().map(|unit| format!("systemctl disable {}", quote(unit)));
+    let command = renames.chain(disable).collect::<Vec<_>>().join(" && ");
+    if dirs.is_empty() {
+        return None;
+    }
+
+    let dir = words::list(&dirs);
+    match unit {
+        Some(unit) => {
+            let values = values!(dir = dir, unit = unit, command = command);
+            Some(node_finding(node, Key::STOPPED_ETCD, values))
+        }
+        // With `--move-aside`, the user has agreed to give up whatever etcd has left on this node.
+        None => (node.inputs.existing_files == ExistingFiles::Report).then(|| {
+            node_finding(node, Key::STOPPED_ETCD_NO_UNIT, values!(dir = dir, command = command))
+        }),
+    }
 }
 
 fn foreign_files(node: &NodeContext<'_>) -> Option<Diagnosis> {

@@ -37,6 +37,8 @@ pub struct Obstacles {
     pub lacks_localhost: bool,
     /// Entries in the data directory that do not belong to etcd.
     pub unrelated_files: Vec<String>,
+    /// Folders in the data directory that an earlier etcd has left without any file.
+    pub empty_folders: Vec<String>,
     /// The time of day in UTC at which `unattended-upgrades` reboots the node, if an update needs
     /// it.
     pub reboot_time: Option<String>,
@@ -99,6 +101,7 @@ impl Obstacles {
             ("systemd", [version]) => self.systemd_version = version.parse().ok(),
             ("nolocalhost", _) => self.lacks_localhost = true,
             ("reboots", [time]) => self.reboot_time = Some((*time).to_owned()),
+            ("empty-folder", [name]) => self.empty_folders.push((*name).to_owned()),
             ("others", name) => self.unrelated_files.push(name.join(" ")),
             _ => self.restrictions.parse_line(key, fields),
         }

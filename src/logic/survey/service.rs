@@ -1,7 +1,7 @@
 //! The systemd service of an etcd that someone else has set up. Unlike its process, it can be read
 //! while etcd is stopped.
 
-use std::time::Duration;
+use std::{path::Path, time::Duration};
 
 use itertools::Itertools;
 
@@ -45,12 +45,18 @@ pub struct Service {
     pub data_version: Option<EtcdVersion>,
     /// The member list in the database. Read only if etcd does not serve.
     pub stored_members: Option<Vec<KnownMember>>,
+    /// The unit's environment files and etcd's own configuration file, as far as they exist.
+    pub settings_files: Vec<String>,
+    /// The output of `diagnose::evidence::service_script`. Read only if etcd does not serve.
+    pub evidence: Option<String>,
 }
 
-/// Data that may belong to a template, a masked unit or a start script, whose settings systemd cannot show.
+/// Data that clients have used, and that no readable unit names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HiddenData {
-    pub unit: String,
+    /// A template, a masked unit or one with a start script, whose settings systemd cannot show.
+    /// `None` if the node has no such unit, as after an etcd that was started from a shell.
+    pub unit: Option<String>,
     pub dirs: Vec<String>,
 }
 
@@ -63,6 +69,21 @@ impl HiddenData {
             .include(starter::FUNCTIONS)
             .include(include_str!("hidden_data.sh"));
         script.build().with_timeout(Duration::from_mins(1))
+    }
+
+    /// The survey's data directories that no unit has, and whose names do not call them a copy.
+    pub fn unclaimed_dirs(facts: &Facts) -> Vec<String> {
+        let is_copy = |dir: &str| {
+            let name = dir.to_lowercase();
+            name.contains("backup")
+                || [".bak", ".old", ".orig"].iter().any(|end| name.contains(end))
+        };
+        let is_claimed = |dir: &str| {
+            facts.queries.services().any(|service| service.data_dir == dir)
+                || facts.elsewhere.as_ref().is_some_and(|other| other.dir == Path::new(dir))
+        };
+        let stray = facts.obstacles.stray_data.iter();
+        stray.filter(|dir| !is_copy(dir) && !is_claimed(dir)).cloned().collect()
     }
 
     /// The directories in the output of [`Self::script`].
@@ -152,6 +173,11 @@ impl Service {
             data: value("data").map(|hex| Data::from_wal(hex.trim())),
             data_version: None,
             stored_members: None,
+            settings_files: output
+                .lines()
+                .filter_map(|line| Some(line.strip_prefix("settings-file ")?.to_owned()))
+                .collect(),
+            evidence: None,
             etcd,
         })
     }
@@ -170,7 +196,7 @@ impl Service {
 
     /// The absolute path of the file that a setting names.
     pub fn file(&self, variable: &str) -> Option<String> {
-        let path = std::path::Path::new(&self.directory).join(self.etcd.setting(variable)?);
+        let path = Path::new(&self.directory).join(self.etcd.setting(variable)?);
         Some(path.display().to_string())
     }
 

@@ -59,6 +59,9 @@ directory=$(property WorkingDirectory) program=/proc/$main/exe
 case $directory in /*) ;; *) directory=/ ;; esac
 if describe_process; then user=$(stat -c %U "/proc/$main"); elif describe_unit; then user=$(property User); else exit 0; fi
 report_other_settings "$(property EnvironmentFiles | tr '\n' ' ')"
+for file in $(property EnvironmentFiles) "$(absolute "$(config='' && setting config-file ETCD_CONFIG_FILE)")"; do
+  [ ! -f "$file" ] || echo "settings-file $file"
+done
 echo "user ${user:-root}"
 echo "directory $directory"
 # A member that waits for a quorum runs into the unit's timeout.

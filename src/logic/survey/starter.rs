@@ -13,6 +13,8 @@ pub enum Starter {
     Unit(String),
     /// A unit that starts etcd's own, or stops with it.
     Dependent { unit: String, etcd_unit: String },
+    /// The manifest of a pod that the kubelet starts by itself.
+    StaticPod(String),
     /// A shell that starts etcd again whenever it ends, by its process ID.
     Loop(u32),
 }
@@ -33,6 +35,7 @@ impl Starter {
             ["dependent", unit, etcd_unit] => {
                 Self::Dependent { unit: unit.to_owned(), etcd_unit: etcd_unit.to_owned() }
             }
+            ["pod", path] => Self::StaticPod(path.to_owned()),
             ["loop", pid] => Self::Loop(pid.parse().ok()?),
             _ => return None,
         })
@@ -126,6 +129,35 @@ mod tests {
 
         let report = units("etcd.service", "ExecStart=/usr/bin/etcd", "/usr/bin/etcd");
         assert_eq!(report, "other-unit etcd.service\n");
+    }
+
+    #[test]
+    fn a_folder_named_etcd_is_not_its_program() {
+        let report = |command: &str| units("job.service", &format!("ExecStart={command}"), command);
+        for command in ["/bin/tar czf /a.tgz /var/lib/etcd", "/bin/tar --directory=/etc/etcd -c ."]
+        {
+            assert_eq!(report(command), "", "{command}");
+        }
+        for command in ["/no/wrapper /no/bin/etcd serve", "/no/docker run quay.io/coreos/etcd:v3.5"]
+        {
+            assert_eq!(report(command), "other-unit job.service\n", "{command}");
+        }
+    }
+
+    #[test]
+    fn only_a_pod_whose_command_is_etcd_starts_one() {
+        let dir = tempfile::tempdir().unwrap();
+        for (file, command) in [
+            ("etcd.yaml", "    - etcd\n    - --name=a"),
+            ("store.yaml", "    command: [\"/usr/local/bin/etcd\", \"--name=a\"]"),
+            ("api.yaml", "    - kube-apiserver\n    - --etcd-cafile=/etc/etcd\n    name: etcd"),
+        ] {
+            fs::write(dir.path().join(file), command).unwrap();
+        }
+        let script = format!("{FUNCTIONS}find_static_pods missing *.yaml");
+        let output = node_shell().args(["-c", &script]).current_dir(&dir).output().unwrap();
+        let report = String::from_utf8(output.stdout).unwrap();
+        assert_eq!(report, "starter pod etcd.yaml\nstarter pod store.yaml\n");
     }
 
     #[test]

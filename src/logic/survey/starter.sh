@@ -45,6 +45,12 @@ find_starters() (
     done
 )
 
+# find_static_pods FILE…: prints the manifests that have etcd as their command.
+find_static_pods() {
+  grep -lsE "^[[:space:]]*(-|command:[[:space:]]*\[)[[:space:]]*[\"']?([^[:space:]=]*/bin/)?etcd[\"']?[[:space:]]*(\$|[],])" "$@" </dev/null |
+    sed 's/^/starter pod /'
+}
+
 # find_dependents UNIT: prints the units that stop with etcd's UNIT, or start it although it is disabled.
 find_dependents() {
   systemctl show -p RequiredBy,BoundBy,ConsistsOf,WantedBy,UpheldBy,TriggeredBy "$1" | while IFS='=' read -r relation units; do
@@ -94,6 +100,17 @@ candidate_units() {
   printf '%s\n' "$commands" | grep -F -e etcd -e "${scripts:-etcd}" | cut -d : -f 1 | uniq
 }
 
+# names_etcd COMMAND: whether one of its words may be etcd's program or image, and is not just a folder of that name.
+names_etcd() {
+  printf '%s\n' "$1" | grep -oE "[^[:space:]=;\"']*/$etcd_program([^[:alnum:]_/.-]|\$)" | sed 's/[^[:alnum:].]$//' | {
+    while read -r path; do
+      case $path in [!/]* | */bin/* | */sbin/*) exit 0 ;; esac
+      [ ! -f "$path" ] || exit 0
+    done
+    exit 1
+  }
+}
+
 # find_units FILE…: prints the services that start etcd at boot, and the stopped ones that would run it, apart from the usual one.
 find_units() {
   candidate_units "$@" | while read -r file; do
@@ -112,7 +129,7 @@ find_units() {
     if (set -f && starts_etcd "$command"); then
       [ "$unit" = etcd.service ] || [ "$(systemctl is-enabled -- "$instance" 2>/dev/null)" != enabled ] || echo "starter unit $unit"
     else
-      printf '%s\n' "$command" | grep -qE "/$etcd_program([^[:alnum:]_/.-]|\$)" || continue
+      names_etcd "$command" || continue
     fi
     # It may run an unrelated etcd on other ports, whose data must stay where it is.
     case $unit in *@.service) ! systemctl is-active -q -- "${unit%.service}*" || continue ;; esac

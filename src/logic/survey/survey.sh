@@ -192,6 +192,7 @@ else
     [ $top = /lib ] && [ /lib -ef /usr/lib ] || set -- "$@" $top/systemd/system/*.service $top/systemd/system/*.service.d/*.conf
   done
   find_units "$@"
+  find_static_pods /etc/kubernetes/manifests/*
   find_stray_data "$data"
 fi
 [ -e /etc/default/etcd ] && grep -e "^$key_list" -e "^$kept_list" /etc/default/etcd
@@ -213,7 +214,14 @@ fi
 [ -e /usr/bin/etcd ] && ! [ -x /usr/bin/etcd ] && echo "notexecutable $(stat -c %a /usr/bin/etcd)"
 [ -w "$at" ] || echo "readonly $at"
 if [ -d "$data" ] && [ "$owner" != etcd ]; then
-  ls -A "$data"/ | grep -vxE "$data_dir_entries" | head -n 3 | sed 's/^/others /'
+  ls -A "$data"/ | grep -vxE "$data_dir_entries" | head -n 4 | while IFS= read -r name; do
+    # An etcd that has failed at once leaves only its folder, such as default.etcd.
+    case $name in
+      *[!A-Za-z0-9_.-]*) ;;
+      *.etcd) [ -n "$(find "$data/$name" ! -type d 2>&1 | head -n 1)" ] || { echo "empty-folder $name"; continue; } ;;
+    esac
+    printf 'others %s\n' "$name"
+  done
 fi
 head_of() { printf %s $(od -An -v -tx1 -N 256 "$1" 2>/dev/null); }
 if [ -d "$data"/member ] && ! has_no_data "$data"; then

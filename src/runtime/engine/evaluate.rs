@@ -358,11 +358,17 @@ pub fn numbered_plan(config: &RunConfig, overview: &Overview) -> Entry {
 
 /// The scripts of every step of a setup, as `quorate plan --live -v` prints them.
 pub fn setup_scripts(config: &RunConfig, overview: &Overview) -> Entry {
-    let tasks = with_plan_text(config, overview, |plan| {
+    let scripts = with_plan_text(config, overview, |plan| {
         let tasks = plan.steps().into_iter().flat_map(|(_, tasks)| tasks);
-        tasks.map(|(node, task)| (node.clone(), task)).collect()
+        let commands = plan.tasks_by_node().into_iter().map(|(node, tasks)| {
+            (node, tasks.into_iter().filter_map(|task| task.command.or(task.caption)).collect())
+        });
+        Detail::SetupScripts {
+            tasks: tasks.map(|(node, task)| (node.clone(), task)).collect(),
+            commands: commands.collect(),
+        }
     });
-    Entry::new(RunEvent::Unknown, Detail::SetupScripts { tasks })
+    Entry::new(RunEvent::Unknown, scripts)
 }
 
 /// The only release note of a check, because users turn authentication on without a plan.

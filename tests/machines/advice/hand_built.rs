@@ -41,6 +41,19 @@ const IMPOSSIBLE: [Pair; 4] =
 /// The gate runs the first case with each pair.
 const IN_GATE: [Pair; 2] = [["expired", "one"], ["unstarted", "one"]];
 
+/// One etcd that the user wants to grow: `STATE`, `SOURCE`, `SETTINGS`, `BOOT` and `OTHERS`. The
+/// package can be `untouched`, and its unit `masked`. The other two machines are `unlisted` in the
+/// wizard, or are listed: `idle`, or `packaged` with the etcd that their own package starts.
+const SINGLE_MACHINES: [[&str; 5]; 7] = [
+    ["healthy", "package", "untouched", "enabled", "idle"],
+    ["healthy", "package", "untouched", "enabled", "packaged"],
+    ["stopped", "package", "untouched", "enabled", "packaged"],
+    ["stopped", "package", "untouched", "disabled", "unlisted"],
+    ["stopped", "package", "untouched", "masked", "idle"],
+    ["healthy", "release", "flags", "enabled", "idle"],
+    ["stopped", "package", "variables", "enabled", "idle"],
+];
+
 /// One value of each factor. No two factors share a value.
 type Case = Vec<&'static str>;
 type Pair = [&'static str; 2];
@@ -48,10 +61,19 @@ type Pair = [&'static str; 2];
 pub(crate) fn scripts() -> Vec<Script> {
     let cases = cases();
     let in_gate = IN_GATE.map(|pair| cases.iter().find(|case| has(case, pair)));
-    cases.iter().map(|case| script_of(case, in_gate.contains(&Some(case)))).collect()
+    let paired =
+        cases.iter().map(|case| script_of(case, "unlisted", in_gate.contains(&Some(case))));
+    let single = SINGLE_MACHINES.iter().map(|[state, source, settings, boot, others]| {
+        let case = [
+            state, source, settings, "plain", "one", "wizard", "etcd", "usual", "inside",
+            "running", "vendor", "default", boot,
+        ];
+        script_of(&case, others, false)
+    });
+    paired.chain(single).collect()
 }
 
-fn script_of(case: &[&'static str], in_gate: bool) -> Script {
+fn script_of(case: &[&'static str], others: &str, in_gate: bool) -> Script {
     let folder = script::folder().join("import/hand_built");
     let read = |name: &str| fs::read_to_string(folder.join(name)).expect("a part of a script");
     let kind = if case.contains(&"package") { "installed" } else { "bare" };
@@ -62,6 +84,7 @@ fn script_of(case: &[&'static str], in_gate: bool) -> Script {
     for ((name, _), value) in FACTORS.iter().zip(case) {
         parts.push(format!("let {name} $ echo {value}"));
     }
+    parts.push(format!("let OTHERS $ echo {others}"));
     let (loss, left) = match case[0] {
         "dead" => ("off n3\nlet MEMBERS $ echo 1 2", "n1,n2"),
         "twodead" => ("off n2\noff n3\nlet MEMBERS $ echo 1", "n1"),
@@ -72,7 +95,10 @@ fn script_of(case: &[&'static str], in_gate: bool) -> Script {
     parts.push(format!("until {left}$ if is_member; then has_settled; fi"));
     parts.extend([opening, "follow.part"].map(read));
     parts.push(format!("until {left}$ if is_member; then serves_as_before; fi"));
-    Script::new(folder.join(case.join("_")), parts.join("\n"))
+    let is_paired = others == "unlisted" && !case.contains(&"untouched");
+    let name =
+        if is_paired { case.join("_") } else { format!("single_{}_{others}", case.join("_")) };
+    Script::new(folder.join(name), parts.join("\n"))
 }
 
 /// One case for each pair of the first two factors, so no smaller set exists. Each further factor

@@ -67,6 +67,8 @@ pub(crate) fn disguise(world: &World, node: MachineIndex, facts: &mut Facts) {
             data: facts.data,
             data_version: None,
             stored_members: None,
+            settings_files: Vec::new(),
+            evidence: None,
         });
     }
     let scheme = if machine.owner == Owner::Plain { "http:" } else { "https:" };

@@ -14,14 +14,13 @@ use crate::{
 const RESTART_COMMANDS: &str = " && systemctl reset-failed etcd && systemctl restart etcd";
 
 impl Case<'_> {
-    /// Explains etcd's `error` by a problem with the path that it names.
+    /// Explains etcd's last error by a problem with the path that it names.
     pub(super) fn explain_etcd_by_path(
         self,
         name: &MemberName,
         evidence: &Evidence,
-        error: String,
     ) -> Option<Diagnosis> {
-        let problem = evidence.path_problems.iter().find(|problem| problem.explains(&error))?;
+        let (problem, error) = evidence.failed_path()?;
         let failure = format!("etcd on {name} cannot start");
         let finding = match problem.kind {
             ProblemKind::Denied => self.explain_denied_access(name, evidence, &problem.place)?,

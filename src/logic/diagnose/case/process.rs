@@ -179,9 +179,9 @@ impl Case<'_> {
             let data = self.cluster.data_dir.display();
             return Some(
                 found(Key::SELINUX_DENIAL, Some(name), values!(data = data))
-                    .with_evidence(vec![error.clone(), format!("SELinux: {denial}")]),
+                    .with_evidence(vec![error, format!("SELinux: {denial}")]),
             );
         }
-        self.explain_etcd_by_path(name, evidence, error)
+        self.explain_etcd_by_path(name, evidence)
     }
 }

@@ -44,7 +44,7 @@ printf '%s\n' "$log" "$errors" | grep -iE 'denied|not permitted|read-only|no spa
 if [ -e "$data/member/snap/db" ]; then
   awk -v inode="$(stat -c %i "$data/member/snap/db")" '{ split($6, id, ":") } id[3] == inode { print $5 }' /proc/locks |
     while read -r holder; do
-      [ ! -e "/proc/$holder/cgroup" ] || grep -qs '/etcd\.service$' "/proc/$holder/cgroup" ||
+      [ ! -e "/proc/$holder/cgroup" ] || grep -qsF "/$etcd_unit" "/proc/$holder/cgroup" ||
         echo "locked $holder $(cat "/proc/$holder/comm")"
     done
 fi

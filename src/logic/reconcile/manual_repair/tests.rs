@@ -103,7 +103,8 @@ fn a_member_whose_unit_cannot_be_read_is_not_gone_while_it_has_data() {
         |n| Facts { data: Some(Data::Member(MemberId(n), ClusterId(9))), ..Facts::default() };
     let with_hidden_data = |address: &str| {
         let mut facts = Facts { addresses: vec![address.parse().unwrap()], ..Facts::default() };
-        let hidden = HiddenData { unit: "kv.service".to_owned(), dirs: vec!["/srv".to_owned()] };
+        let hidden =
+            HiddenData { unit: Some("kv.service".to_owned()), dirs: vec!["/srv".to_owned()] };
         facts.queries.hidden_data = Answer::Found(hidden);
         facts
     };
@@ -112,5 +113,84 @@ fn a_member_whose_unit_cannot_be_read_is_not_gone_while_it_has_data() {
     assert_eq!(advice(with_hidden_data("10.0.0.2")), None);
     for unrelated in [with_data(7), with_hidden_data("10.0.0.7")] {
         assert_eq!(advice(unrelated).as_deref(), Some("repair-first/last-up"));
+    }
+}
+
+/// The evidence of each fault that the advice scripts plant in one member of a managed cluster.
+#[test]
+fn a_failed_member_has_the_cause_that_a_managed_one_would_get() {
+    use crate::logic::diagnose::{evidence::Evidence, unit::down_cause};
+
+    let failed = |line: &str| format!("unit ActiveState=failed\nunit Result=exit-code\n{line}");
+    let edit = "${EDITOR:-vi} /etc/kv.conf";
+    for (evidence, id, command) in [
+        (failed("fatal invalid value \"often\" for ETCD_SNAPSHOT_COUNT: x"), "wrong-setting", edit),
+        (
+            failed("fatal URL address does not have the form \"host:port\": http://a2380. See x"),
+            "peer-url-without-port",
+            edit,
+        ),
+        (
+            failed("fatal couldn't find local name \"b\" in the initial cluster"),
+            "name-not-in-cluster",
+            edit,
+        ),
+        (
+            failed("fatal listen tcp 192.0.2.1:2380: bind: cannot assign requested address"),
+            "address-not-here",
+            edit,
+        ),
+        (failed("fatal tls: private key does not match public key"), "key-mismatch", edit),
+        (
+            failed("fatal open /etc/a.pem: no such file or directory"),
+            "file-missing",
+            "namei -l /etc/a.pem",
+        ),
+        (
+            failed("fatal listen tcp 192.0.2.1:2379: bind: address already in use"),
+            "port-taken",
+            "ss -ltnp",
+        ),
+        (
+            failed("fatal write /d/member/snap/db: no space left on device"),
+            "data-disk-full",
+            "df -h /d",
+        ),
+        (failed("disk full"), "data-disk-full", "df -h /d"),
+        (failed("fatal wal: crc mismatch"), "damaged-data", "mv -b /d/member"),
+        (failed("fatal the database cannot be read: panic"), "damaged-data", "mv -b /d/member"),
+        (failed("fatal tocommit(9) is out of range"), "member-forgot-its-log", "mv -b /d/member"),
+        (
+            failed("data no-log\nfatal member 3 has already been bootstrapped"),
+            "damaged-data",
+            "mv -b /d/member",
+        ),
+        (
+            "unit ActiveState=inactive\nblocked requires a.service, which is masked".to_owned(),
+            "unit-dependency",
+            "systemctl cat kv.service",
+        ),
+        (
+            "unit ActiveState=active\nprocess T (stopped)".to_owned(),
+            "process-suspended",
+            "--signal CONT kv.service",
+        ),
+        ("unit ActiveState=activating\nlocked 7 bbolt".to_owned(), "database-locked", "kill 7"),
+    ] {
+        let mut facts = member(3, "/d", true);
+        let service = facts.queries.service.found_mut().unwrap();
+        service.settings_files = vec!["/etc/kv.conf".to_owned()];
+        service.evidence = Some(evidence.clone());
+
+        let cause = Cause::find("n3", service).unwrap();
+        let managed = down_cause(&"n3".parse().unwrap(), &Evidence::parse_service(&evidence));
+        assert_eq!(cause.diagnosis.id(), id);
+        assert_eq!(cause.diagnosis.short(), managed.unwrap().message);
+
+        let advice = cause.repair(Some(MemberId(3))).finding();
+        assert_eq!(advice.says, cause.diagnosis.finding().says.replace('`', "'"));
+        assert!(advice.remedy.contains(command), "{id}: {}", advice.remedy);
+        // Without a quorum, this may be the only copy of the data.
+        assert!(!cause.repair(None).finding().remedy.contains("mv "), "{id}");
     }
 }

@@ -91,6 +91,10 @@ fn with_offers(finding: Diagnosis, attempt: &EarlierAttempt) -> Diagnosis {
                 finding.with_variant(Variant::EARLIER_ATTEMPT_IMPORT, values!(command = command))
             }
         },
+        (Err(Hindrance::Outsiders { members, others }), _) if !is_unused => {
+            let values = values!(members = list(members), others = list(others));
+            finding.with_variant(Variant::EARLIER_ATTEMPT_OUTSIDERS, values)
+        }
         (Err(Hindrance::Other), Some(cluster)) if !is_unused => {
             finding.with_variant(Variant::EARLIER_ATTEMPT_ADOPT, values!(cluster = cluster))
         }
@@ -115,12 +119,10 @@ fn describe_hindrance(hindrance: &Hindrance) -> Option<String> {
                 "rename the data on {node}, which is a separate cluster's, and restart etcd there"
             )
         }
-        Hindrance::Outsider(node) => {
-            format!(
-                "delete {node} from the cluster file, as it is not a member; you can add it later"
-            )
-        }
-        Hindrance::Fault(_) | Hindrance::OtherCertificates { .. } | Hindrance::Other => {
+        Hindrance::Outsiders { .. }
+        | Hindrance::Fault(_)
+        | Hindrance::OtherCertificates { .. }
+        | Hindrance::Other => {
             return None;
         }
     };
@@ -228,6 +230,9 @@ fn starter_finding(name: &MemberName, starter: &Starter, stops: bool) -> Diagnos
         ),
         Starter::Unit(unit) => {
             node_finding(Key::ETCD_STARTER_UNIT, name, stops, values!(unit = quote(unit)))
+        }
+        Starter::StaticPod(path) => {
+            node_finding(Key::ETCD_STARTER_STATIC_POD, name, stops, values!(path = quote(path)))
         }
         Starter::Loop(pid) => node_finding(Key::ETCD_STARTER_LOOP, name, stops, values!(pid = pid)),
         Starter::Dependent { unit, etcd_unit } => match unit.rsplit('.').next() {

@@ -2,6 +2,11 @@
 
 use std::sync::Arc;
 
+use itertools::{
+    Either::{Left, Right},
+    Itertools,
+};
+
 use super::Surveys;
 use crate::{
     cluster::{
@@ -13,7 +18,7 @@ use crate::{
         reconcile::{
             self, Assessment, Inputs,
             existing::serving_member,
-            manual_repair::{UnmanagedNodes, has_expired},
+            manual_repair::{self, UnmanagedNodes, has_expired},
             obstacle,
         },
         script::quote,
@@ -39,8 +44,12 @@ pub(super) enum Hindrance {
     },
     /// This node has the data of a second cluster.
     Separate(MemberName),
-    /// This node has an etcd of its own, and the cluster does not list it, as after a reinstall.
-    Outsider(MemberName),
+    /// The cluster is on the first nodes. The others are bare, or have an etcd of their own, as
+    /// after a reinstall.
+    Outsiders {
+        members: Vec<MemberName>,
+        others: Vec<MemberName>,
+    },
     /// A run with `--adopt` gives the reason.
     Other,
 }
@@ -51,7 +60,7 @@ pub(super) fn offer(
     cluster: Option<ClusterId>,
 ) -> Result<Keep, Hindrance> {
     let unmanaged = UnmanagedNodes::of(surveys);
-    if let Some(fault) = unmanaged.repair() {
+    if let Some(fault) = unmanaged.repair().or_else(|| manual_repair::masked_unit(surveys)) {
         return Err(Hindrance::Fault(fault.into()));
     }
     let expiry = unmanaged.expiry().map(Box::new);
@@ -64,7 +73,7 @@ pub(super) fn offer(
         return Err(Hindrance::OtherCertificates { command, expiry });
     }
 
-    let cluster = cluster.ok_or(Hindrance::Other)?;
+    let cluster = cluster.ok_or_else(|| minority(surveys).unwrap_or(Hindrance::Other))?;
     let serving = serving_member(surveys, cluster).ok_or(Hindrance::NoQuorum)?;
     for member in &inputs.cluster.members {
         let facts = &surveys.get(&member.name).ok_or(Hindrance::Other)?.facts;
@@ -101,8 +110,35 @@ pub(super) fn offer(
     if urls.any(|url| Address::in_url(url) == address) {
         Err(Hindrance::Separate(name.clone()))
     } else {
-        Err(Hindrance::Outsider(name.clone()))
+        Err(Hindrance::Outsiders {
+            members: keep.nodes.into_iter().collect(),
+            others: vec![name.clone()],
+        })
     }
+}
+
+/// The first cluster that clients have used, if it is on too few of the nodes to count as theirs.
+fn minority(surveys: &Surveys) -> Option<Hindrance> {
+    let is_used = |facts: &Facts| {
+        facts.queries.attempt.found().is_some_and(|attempt| !attempt.content.is_unused())
+    };
+    let owner = |facts: &Facts| facts.owner().or_else(|| facts.queries.service.found()?.owner());
+    let mut used = surveys.iter().filter(|(_, node)| is_used(&node.facts));
+    let (first, node) = used.next()?;
+
+    // The lone members that a package starts have the same IDs on every machine.
+    let is_peer = |other: &Facts| {
+        let ids = owner(&node.facts).zip(owner(other));
+        ids.is_some_and(|(own, other)| own.0 != other.0 && own.1 == other.1)
+    };
+    let (members, others): (Vec<_>, Vec<_>) = surveys.iter().partition_map(|(name, other)| {
+        if name == first || is_peer(&other.facts) {
+            Left(name.clone())
+        } else {
+            Right(name.clone())
+        }
+    });
+    (!others.is_empty()).then_some(Hindrance::Outsiders { members, others })
 }
 
 /// Whether the certificates in the cluster file lack a CA or a name that the member has now.

@@ -4,7 +4,7 @@ use super::*;
 use crate::logic::{
     findings::{Fix, KeptVersion},
     plan::{Content, Decision, Reconciler},
-    survey::{attempt::Attempt, starter::Starter},
+    survey::{attempt::Attempt, facts::OtherDataDir, starter::Starter},
 };
 
 /// Empties the folder and all nodes, and starts an etcd on the first one from an SSH login.
@@ -130,4 +130,36 @@ fn promise_11_a_shared_cluster_or_an_etcd_outside_its_usual_unit_takes_the_name(
         assert!(is_covered(&mut world));
     }
     assert!(!is_covered(&mut with_package(1, Content::Written)));
+}
+
+/// Debian's package keeps its data in a folder of its own, which no setup uses.
+fn with_stopped_package(content: Content) -> World {
+    let mut world = with_package(3, content);
+    let first = world.node(1);
+    let data = first.data.take().unwrap();
+    first.elsewhere = Some(OtherDataDir {
+        dir: "/var/lib/etcd/default".into(),
+        data,
+        db_bytes: None,
+        copy_kib: None,
+    });
+    (first.process, first.queries.running) = (None, Answer::Absent);
+    world
+}
+
+#[test]
+fn promise_11_keys_stop_a_setup_even_if_their_etcd_is_stopped() {
+    assert_eq!(with_stopped_package(Content::Written).findings(true), ["!earlier-attempt"]);
+    let setup = [(ChangeKind::SetUp, vec![1, 2, 3])];
+    assert_eq!(with_stopped_package(Content::Empty).changes(), setup);
+}
+
+#[test]
+fn a_cluster_on_one_of_three_nodes_can_be_kept_without_the_others() {
+    let mut world = with_package(3, Content::Written);
+    let assessment = world.assess();
+    let inputs = world.inputs(&assessment.file.digest);
+    let refusal = reason(inputs, &assessment, &world.surveys, Reason::EarlierAttempt, None);
+    let remedy = refusal.finding().remedy;
+    assert!(remedy.contains("first delete icc-etcd-2 and icc-etcd-3"), "{remedy}");
 }

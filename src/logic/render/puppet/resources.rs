@@ -50,7 +50,7 @@ pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
         Resource::new("file", path).with("group", group).with("mode", mode)
     }));
     resources.extend([
-        task(&data_dir::create(node.cluster)),
+        task(&data_dir::create(node.cluster, node.facts)),
         file(layout::PROFILE, &etcdctl_profile::profile(node)),
         file(etcdctl_profile::WRAPPER, &etcdctl_profile::wrapper_script(node)).with("mode", "0755"),
     ]);

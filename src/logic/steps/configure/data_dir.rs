@@ -74,11 +74,13 @@ pub(crate) fn move_aside_command(cluster: &Cluster) -> String {
 }
 
 /// Creates the data directory, accessible only to the `etcd` user.
-pub fn create(cluster: &Cluster) -> Task {
+pub fn create(cluster: &Cluster, facts: &Facts) -> Task {
+    let empty = facts.obstacles.empty_folders.iter().map(|name| name.replace('.', r"\."));
+    let allowed = [DATA_DIR_ENTRIES.to_owned()].into_iter().chain(empty).collect::<Vec<_>>();
     let dir = quoted_data_dir(cluster);
     let probe = prelude(cluster).include(include_str!("data_dir/probe.sh"));
     let change = prelude(cluster)
-        .var("allowed", DATA_DIR_ENTRIES)
+        .var("allowed", allowed.join("|"))
         .include(include_str!("data_dir/refuse_other_files.sh"))
         // uutils applies the umask to the parents that it creates.
         .line("umask 022")

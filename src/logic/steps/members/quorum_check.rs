@@ -28,7 +28,8 @@ pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -
         };
     let version = inputs.release(cluster, facts).or(facts.installed).or(facts.offered);
     let is_v3 = version.is_some_and(|version| version.has(Feature::EtcdctlDefaultsToV3));
-    let [cert, key] = client_pair(&inputs.etcd, facts.has_root_user());
+    let usual = || client_pair(&inputs.etcd, facts.has_root_user()).map(str::to_owned);
+    let [cert, key] = peer_pair_before_takeover(facts).unwrap_or_else(usual);
     Script::builder()
         .var("etcdctl", etcdctl)
         .var("api", if is_v3 { "--unset=ETCDCTL_API" } else { "ETCDCTL_API=3" })
@@ -37,6 +38,16 @@ pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -
         .include(CONNECT)
         .include(include_str!("quorum_check.sh"))
         .into()
+}
+
+/// Until a takeover replaces it, the file at quorate's path can be someone else's server certificate,
+/// which etcd refuses from a client. A peer certificate always suits one.
+fn peer_pair_before_takeover(facts: &Facts) -> Option<[String; 2]> {
+    let process = facts.process.as_ref()?;
+    let cert = process.setting("ETCD_PEER_CERT_FILE").filter(|cert| *cert != layout::CERT)?;
+    let key = process.setting("ETCD_PEER_KEY_FILE")?;
+    (process.setting("ETCD_CERT_FILE") == Some(layout::CERT))
+        .then(|| [cert, key].map(str::to_owned))
 }
 
 #[cfg(test)]

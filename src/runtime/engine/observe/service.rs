@@ -5,6 +5,7 @@ use std::path::Path;
 use super::database;
 use crate::{
     event::observation::KnownMember,
+    logic::diagnose::evidence,
     logic::survey::{
         Answer, Facts,
         attempt::{self, Attempt},
@@ -36,6 +37,9 @@ pub(crate) fn read(host: &mut dyn Host, facts: &mut Facts) -> Result<(), HostErr
     };
     if let Some(service) = main.found_mut() {
         read_database(host, facts, service);
+        if !facts.running().is_some_and(|etcd| etcd.quorum) {
+            service.evidence = Some(run_one(host, &evidence::service_script(service))?);
+        }
         facts.queries.silent_peers = silent_peers(host, facts, service)?;
     }
 
@@ -43,9 +47,7 @@ pub(crate) fn read(host: &mut dyn Host, facts: &mut Facts) -> Result<(), HostErr
     facts.queries.idle_services = idle.cloned().collect();
     facts.queries.service = main;
 
-    if let Some(unit) = unreadable {
-        facts.queries.hidden_data = search_for_data(host, facts, unit)?;
-    }
+    facts.queries.hidden_data = search_for_data(host, facts, unreadable)?;
     Ok(())
 }
 
@@ -53,15 +55,22 @@ pub(crate) fn read(host: &mut dyn Host, facts: &mut Facts) -> Result<(), HostErr
 fn search_for_data(
     host: &mut dyn Host,
     facts: &Facts,
-    unit: String,
+    unit: Option<String>,
 ) -> Result<Answer<HiddenData>, HostError> {
-    let output = run_one(host, &HiddenData::script(&unit, facts.queries.services()))?;
+    let candidates = match &unit {
+        Some(unit) => {
+            let output = run_one(host, &HiddenData::script(unit, facts.queries.services()))?;
+            HiddenData::dirs_in(&output).map(str::to_owned).collect()
+        }
+        None => HiddenData::unclaimed_dirs(facts),
+    };
+
     let mut dirs = Vec::new();
-    for dir in HiddenData::dirs_in(&output) {
+    for dir in candidates {
         let data =
-            Attempt::parse(&run_one(host, &attempt::script_for_dir(dir))?, &Facts::default());
+            Attempt::parse(&run_one(host, &attempt::script_for_dir(&dir))?, &Facts::default());
         if !data.is_some_and(|data| data.content.is_unused()) {
-            dirs.push(dir.to_owned());
+            dirs.push(dir);
         }
     }
     Ok(if dirs.is_empty() { Answer::Absent } else { Answer::Found(HiddenData { unit, dirs }) })

@@ -101,6 +101,13 @@ delete_lost_entries() {
 step() {
   ! is_finished || return 0
   text=$(advice)
+  case $text in *'first delete icc-etcd-2 and icc-etcd-3 from the cluster file'*)
+    for FOLDER in */; do [ ! -e "$FOLDER/cluster.toml" ] || { remove_member 2 && remove_member 3; }; done
+    ask "$(cat question)"
+    return
+    ;;
+  esac
+
   printf '%s\n' "$text" | advised_commands >commands
   [ -s commands ] || { echo 'the answer has no way out' && return 1; }
   if grep -q ca-key.pem answer; then for file in */cluster.lock; do cp .cfssl/ca-key.pem "${file%/*}"; done; fi
@@ -115,6 +122,13 @@ step() {
   ! tail -n 1 commands | grep -q ':quorate ' || return 0
   for n in $MEMBERS; do on "$n" "timeout 60 sh -c 'until systemctl is-active -q etcd; do sleep 1; done'"; done
   ask "$(cat question)"
+}
+
+# Runs only the last answer's commands for the machines, and waits for none of them to start etcd.
+follow_on_machines() {
+  advice | advised_commands | while IFS=: read -r nodes command; do
+    for n in $nodes; do on "$n" "$command" </dev/null || exit; done
+  done
 }
 
 # names_cause FILE

@@ -2,6 +2,7 @@
 
 number=$(hostname | tail -c 2)
 own=$NET.$((31 + number))
+[ "$SETTINGS" != untouched ] || own=127.0.0.1
 ssl=/etc/etcd/ssl
 if [ "$TLS" = plain ]; then scheme=http; else scheme=https; fi
 # shellcheck disable=SC2153 # the case sets DATA.
@@ -61,7 +62,14 @@ yaml() {
   echo peer-transport-security: && tls_settings peer '  '
 }
 
+# Debian's package starts an etcd of its own, on localhost.
+start_package() { systemctl unmask etcd && systemctl enable --now etcd; } 2>/dev/null
+
+# A machine that has no member of the cluster.
+build_other() { [ "${OTHERS:-}" != packaged ] || start_package; }
+
 build_member() {
+  [ "$SETTINGS" != untouched ] || { start_package; return; }
   mkdir -p /etc/etcd "$data" "$programs"
   [ "$SOURCE" = package ] || mv /root/etcd /root/etcdctl "$programs"
   arguments=
@@ -120,6 +128,7 @@ break_cluster() {
 break_member() {
   if [ "$STATE" = stopped ]; then
     systemctl stop etcd
+    case $BOOT in disabled) systemctl disable -q etcd ;; masked) systemctl mask -q etcd ;; esac
   elif is_wiped; then
     systemctl stop etcd
     rm -r "${data:?}"/*
