@@ -61,6 +61,7 @@ impl From<ParseError> for String {
 pub fn parse(text: &str) -> Result<MachineList, ParseError> {
     check_paste_size(text)?;
     let text = normalize(text);
+    refuse_address_template(&text)?;
     let list = if let Some(list) = plain::parse(&text).map_err(ParseError)? {
         list
     } else if let Some(list) = described::parse(&text).map_err(ParseError)? {
@@ -117,6 +118,27 @@ pub fn parse_lists(text: &str, limit: usize) -> Vec<(String, MachineList)> {
     found.push(("All lists together", &together));
 
     found.into_iter().map(|(title, list)| (title.to_owned(), guess::parse_list(list))).collect()
+}
+
+/// Refuses an address that a program completes, such as `192.0.2.20#{i}` in a Vagrantfile's loop.
+/// Its beginning is often a valid address, but of another machine.
+fn refuse_address_template(text: &str) -> Result<(), ParseError> {
+    let lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));
+    for line in lines {
+        for (start, mark) in
+            ["#{", "${", "{{", "<%"].iter().flat_map(|mark| line.match_indices(mark))
+        {
+            let before = line.get(..start).unwrap_or_default();
+            let digits = before.rsplit(|c: char| !c.is_ascii_digit() && c != '.').next();
+            if let Some(digits) = digits.filter(|digits| digits.matches('.').count() == 3) {
+                return Err(ParseError(format!(
+                    "The address {digits}{mark}… is a template, which quorate does not fill in. Give \
+                     the addresses themselves, or a range such as 192.0.2.[11-13]."
+                )));
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Returns the refusal for a paste above the size limit.

@@ -72,6 +72,11 @@ fn a_refusal_names_its_cause() {
     let nested = format!("all:\n  hosts:\n    {}x", "- ".repeat(20_000));
     for (text, cause) in [
         ("[etcd]\n198.19.30", "198.19.30 has no valid address"),
+        (
+            "(1..3).each do |i|\n  node.vm.network :private_network, ip: \"192.0.2.20#{i}\"",
+            "is a template",
+        ),
+        ("ip = \"192.0.2.${count.index + 11}\"", "192.0.2.${… is a template"),
         ("n1 ansible_host=11", "n1 has no valid address"),
         ("Host n1\n HostName 192.0.2.010", "not a valid address"),
         ("198\n11\n13", "No machine found"),
