@@ -30,13 +30,14 @@ use crate::{
     cluster::{ClusterName, EtcdVersion, MemberName},
     logic::{
         connect::{
-            Client, ClientAccess, Connection, client_network,
+            Client, ClientAccess, ClientKey, Connection, client_network,
             follow_up::FollowUp,
             outcome::{Outcome, Proof, Route},
             profile::Api,
             settings::{Settings, only_destinations},
         },
         findings::{Key, found, values},
+        script::quote,
         side_ports::{metrics_port, metrics_urls},
         spec::Application,
         steps::verify::history::AUTO_COMPACTION,
@@ -67,10 +68,18 @@ pub(crate) enum ApplicationError {
     #[error("nothing was written: {} has files for the cluster {owner}; name another folder with --into", folder.display())]
     FolderOfOtherCluster { folder: PathBuf, owner: ClusterName },
     #[error(
-        "nothing was written: no certificate for {client}: {error}{}",
-        ca_key::advice_for_own(error, cluster).unwrap_or_else(|| key_advice(client, folder, error))
+        "nothing was written: no certificate for {client}: {error}{}{}",
+        ca_key::advice_for_own(error, cluster).unwrap_or_else(|| key_advice(client, folder, error)),
+        members_pair.as_ref().map(|pair| sharing_advice(client, folder, pair)).unwrap_or_default()
     )]
-    NoCertificate { client: Client, folder: PathBuf, error: Box<BadAuthority>, cluster: String },
+    NoCertificate {
+        client: Client,
+        folder: PathBuf,
+        error: Box<BadAuthority>,
+        cluster: String,
+        /// The members' certificate and key, if the client could use those instead.
+        members_pair: Option<Box<[PathBuf; 2]>>,
+    },
     #[error(
         "nothing was written: {application} needs one DNS name that all members' certificates \
          have. {remedy}"
@@ -126,6 +135,22 @@ fn key_advice(client: &Client, folder: &Path, error: &BadAuthority) -> String {
     )
 }
 
+fn sharing_advice(client: &Client, folder: &Path, [cert, key]: &[PathBuf; 2]) -> String {
+    let word = |path: &Path| quote(&path.to_string_lossy()).to_string();
+    let copy = |from: &Path, end: &str| {
+        let to = folder.join(format!("{}.{end}", client.file_stem()));
+        format!("install -m 600 {} {}", word(from), word(&to))
+    };
+    format!(
+        ".\nOr let {client} use the members' own certificate, as the lab does. Anyone with its key can \
+         impersonate a member. Connect on the screen offers that; or run this, and connect again:\n  \
+         mkdir -p {} && {} && {}",
+        word(folder),
+        copy(cert, "crt"),
+        copy(key, "key")
+    )
+}
+
 pub(crate) struct Request<'a> {
     pub client: Client,
     /// `None`: the folder of the last time, or else a new one in `parent`.
@@ -136,27 +161,58 @@ pub(crate) struct Request<'a> {
     pub days: u32,
     /// Replace the certificate even if it is not due.
     pub renews: bool,
+    /// Without the CA's key, the application may use the members' own certificate.
+    pub may_share_key: bool,
     /// The login for members that this computer cannot reach. `None`: no member is asked.
     pub ssh: Option<SshConnector>,
 }
 
-pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Result<Outcome> {
-    ensure_readable(loaded)?;
-    let client = request.client.clone();
-    let now_unix = jiff::Timestamp::now().as_second();
+/// What is decided about an application before it gets its certificate.
+struct Preparation {
+    ports: Ports,
+    earlier: Vec<Connection>,
+    folder: PathBuf,
+    server_name: Option<String>,
+}
 
-    let Ports { members, has_certificate } = choose_ports(loaded, &request)?;
+fn prepare(loaded: &LoadedCluster, request: &Request<'_>) -> Result<Preparation> {
+    ensure_readable(loaded)?;
+    let ports = choose_ports(loaded, request)?;
     let earlier = client_status::known(loaded).map_err(ApplicationError::UnreadableList)?;
-    let before = earlier.iter().find(|earlier| earlier.client == client);
-    let folder = choose_folder(&request, &earlier)?;
+    let folder = choose_folder(request, &earlier)?;
     if let Some(owner) = folder_owner::find(loaded, &folder).filter(|_| folder.exists()) {
         return Err(ApplicationError::FolderOfOtherCluster { folder, owner }.into());
     }
+
+    let client = &request.client;
     let server_name = if client.profile().needs_server_name {
         Some(shared_name(loaded, client.kind)?)
     } else {
         None
     };
+    Ok(Preparation { ports, earlier, folder, server_name })
+}
+
+/// Which key [`connect`] would give the application, or why it is certain to fail. Writes nothing.
+pub(crate) fn preview(loaded: &LoadedCluster, mut request: Request<'_>) -> Result<ClientKey> {
+    let Preparation { ports, earlier, folder, server_name } = prepare(loaded, &request)?;
+    if !ports.has_certificate {
+        return Ok(ClientKey::None);
+    }
+
+    let client = request.client.clone();
+    let before = earlier.iter().find(|earlier| earlier.client == client);
+    let tester = Tester::new(loaded, &client, server_name.as_deref(), request.ssh.take());
+    certificate::preview(&tester, &request, &folder, before)
+}
+
+pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Result<Outcome> {
+    let client = request.client.clone();
+    let now_unix = jiff::Timestamp::now().as_second();
+
+    let Preparation { ports, earlier, folder, server_name } = prepare(loaded, &request)?;
+    let Ports { members, has_certificate } = ports;
+    let before = earlier.iter().find(|earlier| earlier.client == client);
 
     let tester = Tester::new(loaded, &client, server_name.as_deref(), request.ssh.take());
     let (certified, proof) = if has_certificate {

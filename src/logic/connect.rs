@@ -40,6 +40,18 @@ pub struct Client {
     pub name: Option<ClusterName>,
 }
 
+/// The private key that an application gets.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ClientKey {
+    /// It reads only the metrics port.
+    None,
+    Own,
+    /// The key of the members' `certificate`, because this computer cannot issue another.
+    Members {
+        certificate: PathBuf,
+    },
+}
+
 /// A client that has got its files. A stored format: add fields, but never rename them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Connection {

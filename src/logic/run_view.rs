@@ -83,6 +83,8 @@ pub struct RunView {
     pub release_notes: Vec<ReleaseNote>,
     /// Empty until the user asks for them in the review.
     pub setup_scripts: Vec<(MemberName, TaskPlan)>,
+    /// What a user would type instead of those scripts.
+    pub setup_commands: BTreeMap<MemberName, Vec<String>>,
     /// The cluster file says that Kubernetes uses the cluster.
     pub is_for_kubeadm: bool,
     /// The user has asked to stop, at a point where the run has to continue for a while.
@@ -326,7 +328,10 @@ impl RunView {
             Detail::CommandRevealed { node, task } => self.by_hand.reveal(node, task),
             Detail::MistakeCaught(mistake) => self.by_hand.add_mistake(mistake),
             Detail::ReleaseNotes { notes } => self.release_notes.clone_from(notes),
-            Detail::SetupScripts { tasks } => self.setup_scripts.clone_from(tasks),
+            Detail::SetupScripts { tasks, commands } => {
+                self.setup_scripts.clone_from(tasks);
+                self.setup_commands.clone_from(commands);
+            }
             Detail::Following => self.is_followed = true,
             Detail::OpenSteps { node, steps } => self.credits.set_open_steps(node, steps),
             Detail::ChapterView => {}

@@ -333,6 +333,7 @@ fn cluster_context(loaded: &LoadedCluster, now: Timestamp) -> Context {
             offset: Some(zone.to_offset(now)),
             practice_dir: loaded.custom_practice_dir(),
             is_rootless: network(loaded) != Network::Host,
+            current_dir: None,
         }),
         appearance: terminal::detect_appearance(|name| std::env::var(name).ok()),
         ..Context::default()
@@ -344,7 +345,11 @@ fn stop_run(terminal: &mut terminal::Session, run: &Run, exit: screen::Exit) -> 
     // The run may take a while to stop, unless it only waits at its plan or for the user.
     if !matches!(
         exit,
-        screen::Exit::Back | screen::Exit::Check | screen::Exit::Rerun | screen::Exit::Requested
+        screen::Exit::Back
+            | screen::Exit::BackToNodes
+            | screen::Exit::Check
+            | screen::Exit::Rerun
+            | screen::Exit::Requested
     ) {
         terminal.release()?;
     }

@@ -3,6 +3,7 @@
 
 mod building;
 mod by_hand;
+mod clipboard;
 pub mod colors;
 mod dedup_backend;
 mod effects;

@@ -376,6 +376,7 @@ fn tui() -> Vec<Test> {
         handout::a_start_with_a_wrong_token_is_named_and_undone => bare(3),
         handout::after_an_earlier_attempt_guided_mode_waits_at_the_first_lesson => installed(3),
         own_certificates::twenty_keys_lead_from_a_students_files_to_the_member_table => bare(5).gate(),
+        own_certificates::a_late_machine_and_files_in_the_current_folder_lead_to_a_client_that_writes => bare(5),
         own_certificates::files_that_are_copied_by_hand_can_replace_a_new_ca => bare(3),
         replay::the_replay_matches_the_live_screen_in_every_cell => cluster(3),
         replay::a_recorded_shell_is_replayed_without_the_key_that_it_showed => bare(3),

@@ -285,6 +285,14 @@ fn what_lies_over_a_page() {
 }
 
 #[test]
+fn the_summary_of_an_outage_is_about_the_whole_cluster() {
+    let lost = include_str!("../fixtures/screens/lost-disks.ndjson");
+    let summary = |log| exit_summary::lines(&model_at(log, u64::MAX)).join("\n");
+    assert!(summary(lost).contains("is down: no member answered"), "{}", summary(lost));
+    assert!(!summary(NO_PACKAGES).contains("answered"));
+}
+
+#[test]
 fn what_stays_in_the_terminal() {
     assert_snapshot!("farewell", exit_summary::lines(&model_at(HEALTHY, u64::MAX)).join("\n"));
     let mut elsewhere =

@@ -4,13 +4,13 @@
 //! application trusts. The second, after `up`, replaces its certificate. An application without a
 //! record takes the same way, from the CA on the nodes.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::{ApplicationError, Request, client_statuses, proof::Tester};
 use crate::{
-    app::{Error, FailedTo, Result, cluster_file::LoadedCluster},
+    app::{Error, FailedTo, Result, certificates::ca_key, cluster_file::LoadedCluster},
     logic::connect::{
-        ClientAccess, Connection, Expiry,
+        ClientAccess, ClientKey, Connection, Expiry,
         client_status::ClientStatus,
         follow_up::FollowUp,
         outcome::{Certificate, CertificateChange, Proof},
@@ -63,6 +63,32 @@ pub(super) fn get(
         }
         Err(error) => keep_old(tester, request, folder, before, status, &error, now_unix)
             .ok_or_else(|| explain_failure(tester, error)),
+    }
+}
+
+/// Like [`get`], but asks the members only if this computer has no certificate to offer.
+pub(super) fn preview(
+    tester: &Tester<'_>,
+    request: &Request<'_>,
+    folder: &Path,
+    before: Option<&Connection>,
+) -> Result<ClientKey> {
+    let now_unix = jiff::Timestamp::now().as_second();
+    let is_own_folder = before.is_some_and(|before| before.folder == folder);
+    if obtain(tester.loaded, request, folder, is_own_folder, now_unix).is_ok() {
+        return Ok(ClientKey::Own);
+    }
+
+    match get(tester, request, folder, before, now_unix) {
+        Ok(_) => Ok(ClientKey::Own),
+        Err(Error::Application(ApplicationError::NoCertificate {
+            members_pair: Some(pair),
+            ..
+        })) => {
+            let [certificate, _] = *pair;
+            Ok(ClientKey::Members { certificate })
+        }
+        Err(error) => Err(error),
     }
 }
 
@@ -290,13 +316,29 @@ fn obtain(
         days: request.days,
     };
 
-    wanted.obtain().map_err(|error| {
-        ApplicationError::NoCertificate {
+    let error = match wanted.obtain() {
+        Ok(credentials) => return Ok(credentials),
+        Err(error) => error,
+    };
+
+    // quorate's own CA has its key somewhere, and the advice is to fetch it.
+    let has_no_issuer = matches!(&error, BadAuthority::NoKey { ca, .. } if !ca_key::is_own(ca));
+    let members_pair = members_pair(loaded).filter(|_| has_no_issuer);
+    let shared = credentials::Request { spare: members_pair.clone(), ..wanted }.obtain().ok();
+    match shared {
+        Some(credentials) if request.may_share_key => Ok(credentials),
+        _ => Err(ApplicationError::NoCertificate {
             client: client.clone(),
             folder: folder.to_owned(),
             error: Box::new(error),
             cluster: loaded.argument(),
+            members_pair: shared.and(members_pair).map(Box::new),
         }
-        .into()
-    })
+        .into()),
+    }
+}
+
+fn members_pair(loaded: &LoadedCluster) -> Option<[PathBuf; 2]> {
+    let (tls, member) = (&loaded.cluster.tls, loaded.cluster.members.first()?);
+    Some([tls.cert_of(&member.name), tls.key_of(&member.name)])
 }

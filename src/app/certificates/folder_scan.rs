@@ -53,10 +53,19 @@ pub(crate) struct FolderScan {
 
 /// Scans a folder recursively, or a single file.
 pub(crate) fn read(folder: &Path) -> Result<FolderScan, UnreadableFolder> {
-    read_limited(folder, MAX_FILES)
+    read_limited(folder, MAX_DEPTH, MAX_FILES)
 }
 
-fn read_limited(path: &Path, max_files: usize) -> Result<FolderScan, UnreadableFolder> {
+/// Scans only the files directly in a folder.
+pub(crate) fn read_top(folder: &Path) -> Result<FolderScan, UnreadableFolder> {
+    read_limited(folder, 0, MAX_FILES)
+}
+
+fn read_limited(
+    path: &Path,
+    max_depth: usize,
+    max_files: usize,
+) -> Result<FolderScan, UnreadableFolder> {
     let mut scan = FolderScan { folder: path.to_owned(), ..FolderScan::default() };
     let unreadable = |error| UnreadableFolder { folder: path.to_owned(), error };
     let root = fs::metadata(path).map_err(unreadable)?;
@@ -70,9 +79,13 @@ fn read_limited(path: &Path, max_files: usize) -> Result<FolderScan, UnreadableF
             Err(error) => scan.skip_unreadable(Path::new(name), &error),
         }
     } else {
-        scan.walk(&root, max_files).map_err(unreadable)?;
+        scan.walk(&root, max_depth, max_files).map_err(unreadable)?;
     }
     Ok(scan)
+}
+
+fn is_hidden(path: &Path) -> bool {
+    path.iter().any(|part| part.as_encoded_bytes().starts_with(b"."))
 }
 
 fn sorted_entries(folder: &Path) -> io::Result<Vec<PathBuf>> {
@@ -85,7 +98,7 @@ fn sorted_entries(folder: &Path) -> io::Result<Vec<PathBuf>> {
 impl FolderScan {
     /// Fails only if the folder itself cannot be listed. Goes breadth-first, so that a file with
     /// several names is listed under the shallowest.
-    fn walk(&mut self, root: &fs::Metadata, max_files: usize) -> io::Result<()> {
+    fn walk(&mut self, root: &fs::Metadata, max_depth: usize, max_files: usize) -> io::Result<()> {
         let mut seen = HashSet::from([(root.dev(), root.ino())]);
         let mut file_count = 0;
         let mut folders = VecDeque::from([(PathBuf::new(), 0)]);
@@ -107,7 +120,7 @@ impl FolderScan {
                     continue;
                 }
 
-                if metadata.is_dir() && depth < MAX_DEPTH {
+                if metadata.is_dir() && depth < max_depth {
                     folders.push_back((name, depth + 1));
                 } else if metadata.is_dir() {
                     self.skip(&name, "was skipped: it is too many folders down");
@@ -115,7 +128,7 @@ impl FolderScan {
                     file_count += 1;
                     if file_count > max_files {
                         let message = format!("was skipped: there are more than {max_files} files");
-                        self.skip(&name, &message);
+                        self.skipped.push((name.display().to_string(), message));
                         return Ok(());
                     }
                     self.add_file(&path, &name, &metadata);
@@ -170,8 +183,11 @@ impl FolderScan {
         }
     }
 
+    /// A home has the hidden folders of many programs, quorate included, which are nobody's mistake.
     fn skip(&mut self, name: &Path, message: &str) {
-        self.skipped.push((name.display().to_string(), message.to_owned()));
+        if !name.parent().is_some_and(is_hidden) {
+            self.skipped.push((name.display().to_string(), message.to_owned()));
+        }
     }
 }
 
@@ -302,12 +318,24 @@ mod tests {
     }
 
     #[test]
+    fn hidden_folders_are_searched_but_never_reported() {
+        let dir = tempfile::tempdir().unwrap();
+        for folder in [".local/state/quorate/runs", ".certs"] {
+            fs::create_dir_all(dir.path().join(folder)).unwrap();
+        }
+        fs::write(dir.path().join(".certs/ca.der"), [0x30, 0x82]).unwrap();
+        let scan = read(dir.path()).unwrap();
+        assert_eq!((names(&scan), scan.skipped.len()), (vec![".certs/ca.der"], 0));
+        assert_eq!(names(&read_top(dir.path()).unwrap()), [""; 0]);
+    }
+
+    #[test]
     fn stops_at_the_file_limit_and_reports_it() {
         let dir = tempfile::tempdir().unwrap();
         for n in 0..=5 {
             fs::write(dir.path().join(n.to_string()), [0x30]).unwrap();
         }
-        let scan = read_limited(dir.path(), 4).unwrap();
+        let scan = read_limited(dir.path(), MAX_DEPTH, 4).unwrap();
         assert_eq!(names(&scan), ["0", "1", "2", "3"]);
         let message = "was skipped: there are more than 4 files".to_owned();
         assert_eq!(scan.skipped, [("4".to_owned(), message)]);

@@ -2,14 +2,14 @@
 
 use std::path::{Path, PathBuf};
 
-use super::folder_scan::{FolderScan, collapse_repeats, read_request_keys};
+use super::folder_scan::{self, FolderScan, collapse_repeats, read_request_keys};
 use crate::{
     cluster::{MemberName, Secret, TlsPaths},
     pki::{
-        Bundle, Need,
+        Bundle, Check, Need, Verdict,
         sort::{Column, Counts, File, Serves, Sorted},
     },
-    runtime::ssh::prompt::{Prompt, Prompter, Reply},
+    runtime::ssh::prompt::{NoPrompter, Prompt, Prompter, Reply},
 };
 
 /// After this many wrong passphrases, a file is skipped.
@@ -66,6 +66,30 @@ impl FolderContents {
             saved_paths: assignment.paths(),
         }
     }
+
+    /// Whether the files are named as in the lab's handout.
+    pub fn has_lab_names(&self) -> bool {
+        self.in_place.as_ref().is_some_and(|paths| {
+            paths.ca.ends_with("ca.pem")
+                && paths.cert.ends_with("kubernetes.pem")
+                && paths.key.ends_with("kubernetes-key.pem")
+        })
+    }
+}
+
+/// Judges the files directly in a folder that the user has not named, so it asks for no passphrase,
+/// and reports no other file. `None` unless a certificate there has a member's address.
+pub(crate) fn glance(request: &FolderRequest) -> Option<FolderContents> {
+    let folder = Path::new(&request.folder);
+    let scan = folder_scan::read_top(folder).ok()?;
+    let sorted = unlock_and_sort(&scan.files, folder, &NoPrompter, &mut Vec::new());
+    let needs: Vec<_> = request.needs.iter().map(|(need, _)| need.clone()).collect();
+    let now_unix = jiff::Timestamp::now().as_second();
+    let contents = FolderContents::new(request, &sorted, &sorted.serve(&needs), folder, now_unix);
+
+    let mut addresses = contents.columns.iter().filter_map(|column| column.cell(Check::Address));
+    let has_member = addresses.any(|cell| cell.verdict != Verdict::Wrong);
+    has_member.then(|| FolderContents { problems: Vec::new(), ..contents })
 }
 
 /// `certs renew` replaces only files in or below the CA's folder.

@@ -130,6 +130,7 @@ pub(crate) fn connect(global: &GlobalArgs, args: ConnectArgs) -> Result<Exit> {
         install_dir: args.install_dir,
         days: args.days,
         renews: args.renew,
+        may_share_key: false,
         ssh: (!args.offline).then_some(connector),
     };
     let outcome = applications::connect(&loaded, request)?;

@@ -223,7 +223,9 @@ pub(super) fn launch(
     Ok(match next {
         interactive::NextAction::Exit(exit) => exit,
         // There is no wizard to return to.
-        interactive::NextAction::Back { .. } => Exit::Stopped,
+        interactive::NextAction::Back { .. } | interactive::NextAction::BackToNodes => {
+            Exit::Stopped
+        }
     })
 }
 

@@ -3,7 +3,7 @@
 
 pub use crate::logic::status::verdict::ClusterHealth;
 use crate::{
-    cluster::{MemberId, quorum},
+    cluster::{ClusterName, MemberId, quorum},
     event::observation::KnownMember,
 };
 
@@ -80,6 +80,15 @@ impl MemberState {
 }
 
 impl ClusterState {
+    /// The verdict on the cluster `name`, if it has no quorum.
+    pub fn outage(&self, name: &ClusterName) -> Option<String> {
+        let total = self.voters().count();
+        (self.health == ClusterHealth::NoQuorum).then(|| match self.up() {
+            0 => format!("{name} is down: no member answered."),
+            up => format!("{name} has no quorum: {up} of {total} members answered. Writes fail."),
+        })
+    }
+
     pub fn voters(&self) -> impl Iterator<Item = &Member> {
         self.members.iter().filter(|member| member.is_voter)
     }

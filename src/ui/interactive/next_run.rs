@@ -24,6 +24,8 @@ pub(crate) enum NextAction {
         /// The cluster has been up in this session, and was not reset since.
         is_up: bool,
     },
+    /// Return to the wizard's list of machines.
+    BackToNodes,
 }
 
 /// The run to show next, and what the earlier runs of this session mean for it.
@@ -109,6 +111,7 @@ impl NextRun {
             }
             Exit::Requested => self.change(request),
             Exit::Back => return ControlFlow::Break(NextAction::Back { is_up: self.is_up }),
+            Exit::BackToNodes => return ControlFlow::Break(NextAction::BackToNodes),
             Exit::Saved => return ControlFlow::Break(NextAction::Exit(app::Exit::Success)),
             Exit::Quit | Exit::Done | Exit::Terminated => {
                 let code = ended.map_or(app::Exit::Stopped, app::Exit::from);

@@ -24,7 +24,7 @@ use crate::{
     },
     base::parallel::in_parallel,
     logic::{
-        connect::{Client, outcome::Outcome},
+        connect::{Client, ClientKey, outcome::Outcome},
         run_view::RunView,
         survey::firewall_survey::{self, FirewallSurvey},
     },
@@ -156,17 +156,30 @@ impl RunServices {
     }
 
     /// A new client's folder goes into the cluster's own.
-    fn connect(&self, client: Client) -> Result<Box<Outcome>> {
-        let request = applications::Request {
+    fn preview_connection(&self, client: Client) -> Result<ClientKey> {
+        let parent = artifacts::artifact_dir(&self.loaded)?;
+        applications::preview(&self.loaded, self.connect_request(client, &parent))
+    }
+
+    fn connect(&self, client: Client, key: &ClientKey) -> Result<Box<Outcome>> {
+        let parent = artifacts::artifact_dir(&self.loaded)?;
+        let may_share_key = matches!(key, ClientKey::Members { .. });
+        let request =
+            applications::Request { may_share_key, ..self.connect_request(client, &parent) };
+        applications::connect(&self.loaded, request).map(Box::new)
+    }
+
+    fn connect_request<'a>(&self, client: Client, parent: &'a Path) -> applications::Request<'a> {
+        applications::Request {
             client,
             into: None,
-            parent: &artifacts::artifact_dir(&self.loaded)?,
+            parent,
             install_dir: None,
             days: renewal::DEFAULT_DAYS,
             renews: false,
+            may_share_key: false,
             ssh: Some(self.connector.non_interactive()),
-        };
-        applications::connect(&self.loaded, request).map(Box::new)
+        }
     }
 
     /// Saves the report in a new file, with the answers of the lab's earlier reports beside it.
@@ -263,8 +276,11 @@ impl RunServices {
             ClusterJob::ListConnections => ClusterResult::ConnectionsListed(
                 connections::read(&self.loaded.file).map_err(JobError::new),
             ),
-            ClusterJob::Connect(client) => {
-                ClusterResult::Connected(self.connect(client).map_err(JobError::new))
+            ClusterJob::PreviewConnection(client) => ClusterResult::ConnectionPreviewed(
+                self.preview_connection(client).map_err(JobError::new),
+            ),
+            ClusterJob::Connect(client, key) => {
+                ClusterResult::Connected(self.connect(client, &key).map_err(JobError::new))
             }
         }))
     }

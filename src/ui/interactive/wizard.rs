@@ -70,7 +70,7 @@ pub(crate) fn open(
     };
     match next {
         Some(NextAction::Exit(exit)) => return Ok(exit),
-        Some(NextAction::Back { is_up }) => model = reopen(model, options, is_up),
+        Some(NextAction::Back { .. } | NextAction::BackToNodes) => model = reopen(model, options),
         None => {}
     }
 
@@ -102,10 +102,26 @@ pub(crate) fn open(
             Ok(outcome) => outcome,
             Err(exit) => return save_draft_and_exit(&mut terminal, &model, exit),
         };
+
+        // Whatever else the user opens, the answers for a new cluster are still unfinished.
+        let uses_answers = matches!(outcome, Outcome::NewCluster(_));
         match continue_with(&mut terminal, outcome, &services, &login, course, &mut model)? {
-            NextAction::Exit(exit) => return Ok(exit),
-            NextAction::Back { is_up } => model = reopen(model, options, is_up),
+            NextAction::Exit(exit) => {
+                if !uses_answers {
+                    save_draft(&model)?;
+                }
+                return Ok(exit);
+            }
+            NextAction::Back { is_up: true } => {
+                model.page = PageId::Welcome;
+                if uses_answers {
+                    model.answers = Answers::default();
+                }
+            }
+            NextAction::Back { is_up: false } => {}
+            NextAction::BackToNodes => model.return_to_nodes(),
         }
+        model = reopen(model, options);
     }
 }
 
@@ -139,7 +155,7 @@ fn continue_with(
         }
         Outcome::Watch => Ok(match play_demo(terminal)? {
             Exit::Success => NextAction::Back { is_up: false },
-            _ => NextAction::Exit(save_draft_and_exit(terminal, model, screen::Exit::Terminated)?),
+            _ => NextAction::Exit(Exit::Stopped),
         }),
     }
 }
@@ -163,6 +179,7 @@ fn initial_model(options: &Options, start: &Start) -> Model {
         computer: Arc::new(Computer {
             home: Some(ssh_config::home()),
             practice_dir: practice::custom_dir(&options.dir).map(ToOwned::to_owned),
+            current_dir: env::current_dir().ok(),
             ..Computer::default()
         }),
         ..Context::default()
@@ -190,17 +207,14 @@ fn initial_model(options: &Options, start: &Start) -> Model {
     model
 }
 
-/// Reopens the wizard where the user left it, or at its first page if the cluster is up.
-fn reopen(mut model: Model, options: &Options, is_up: bool) -> Model {
+/// Prepares the wizard's screen, after another one has been shown.
+fn reopen(mut model: Model, options: &Options) -> Model {
     model.pages.wizard.welcome.set_clusters(
         &model.cx,
         &model.answers,
         known_clusters::placeholders(options),
     );
-    if is_up {
-        model.page = PageId::Welcome;
-        model.answers = Answers::default();
-    }
+    model.answers.nodes.retry_on_reopening();
     (model.run, model.engine_exited, model.pages.lab.building) = Default::default();
     model.dialogs.clear();
     model.overlay = None;
@@ -213,20 +227,24 @@ fn save_draft_and_exit(
     model: &Model,
     exit: screen::Exit,
 ) -> Result<Exit> {
-    let draft = Draft::unless_empty(model, &model.answers)
-        .or_else(|| model.pages.wizard.welcome.unfinished.clone());
-    if let Some(draft) = draft {
-        let text = serde_json::to_string_pretty(&draft).map_err(Error::other)?;
-        draft::save(&text).failed_to("save your answers")?;
-        let message =
-            format!("Your answers for {} are saved. Run `quorate` to continue.", draft.name());
-        if exit != screen::Exit::Terminated && Draft::unless_empty(model, &model.answers).is_some()
-        {
-            terminal.release()?;
-            writeln!(io::stderr(), "{message}")?;
-        }
+    let saved = save_draft(model)?;
+    if exit == screen::Exit::Terminated {
+        return Ok(Exit::Stopped);
     }
-    Ok(if exit == screen::Exit::Terminated { Exit::Stopped } else { Exit::Success })
+    if let Some(draft) = saved {
+        terminal.release()?;
+        let name = draft.name();
+        writeln!(io::stderr(), "Your answers for {name} are saved. Run `quorate` to continue.")?;
+    }
+    Ok(Exit::Success)
+}
+
+/// Returns `None` if nothing is typed. An earlier draft then stays as it is.
+fn save_draft(model: &Model) -> Result<Option<Draft>> {
+    let Some(draft) = Draft::unless_empty(model, &model.answers) else { return Ok(None) };
+    let text = serde_json::to_string_pretty(&draft).map_err(Error::other)?;
+    draft::save(&text).failed_to("save your answers")?;
+    Ok(Some(draft))
 }
 
 fn run_practice(
@@ -338,7 +356,8 @@ fn run_new_cluster(
         chosen.assign_to(&loaded)?;
     }
     let config = run_config(&loaded, Intent::Up)?;
-    let origin = (OpenedFrom::Wizard, Some(login));
+    let origin =
+        (OpenedFrom::Wizard { has_unnamed: model.answers.nodes.has_unnamed_member() }, Some(login));
     let answers = screen::replay::wizard::entries(model, &model.answers);
     let next = run_loop(terminal, &loaded, &config, None, Some(origin), answers)?;
 
@@ -347,7 +366,7 @@ fn run_new_cluster(
         writeln!(io::stderr(), "{}", gitignore::ADVICE)?;
     }
     // The cluster file has all the answers, and the Welcome page lists it from now on.
-    if !matches!(next, NextAction::Back { is_up: false }) {
+    if !matches!(next, NextAction::Back { is_up: false } | NextAction::BackToNodes) {
         draft::delete().failed_to("delete your saved answers")?;
     }
     Ok(next)

@@ -119,10 +119,7 @@ fn describe_failure(state: &RunView, name: &ClusterName) -> String {
                 "{name} is degraded: {answered} of {count} members answered. Writes still work."
             )
         }
-        (ClusterHealth::NoQuorum, _) => match cluster.up() {
-            0 => format!("{name} is down: no member answered."),
-            up => format!("{name} has no quorum: {up} of {count} members answered. Writes fail."),
-        },
+        (ClusterHealth::NoQuorum, _) => cluster.outage(name).unwrap_or_default(),
     };
 
     match state.repair() {

@@ -33,7 +33,7 @@ pub use self::{
     context::{Context, RunMode, Source},
     destination::Destination,
     dialog::{Choice, DialogView, SharedDialog},
-    effect::{Effect, Exit, ReplaySource},
+    effect::{CopiedTo, Effect, Exit, ReplaySource},
     hand_over::HandOver,
     inputs::{Computer, RunInputs},
     job_error::JobError,

@@ -36,7 +36,7 @@ use crate::{
         },
         replay,
         run::Pacing,
-        wizard::{Answers, order},
+        wizard::{self, Answers, answers::nodes::silent, order},
     },
 };
 
@@ -129,6 +129,13 @@ impl Model {
         Arc::make_mut(&mut self.cx.inputs)
     }
 
+    /// Opens the wizard's Nodes page, at the first machine without a login.
+    pub fn return_to_nodes(&mut self) {
+        let rows = wizard::answers::access::rows(&self.answers);
+        let address = rows.iter().filter(|row| !row.is_logged_in()).find_map(|row| row.address);
+        self.pages.wizard.nodes.open_at(&mut self.cx, &self.answers, address);
+    }
+
     /// Whether an overlay gets the keys.
     pub(crate) fn is_overlay_on_top(&self) -> bool {
         self.overlay.is_some() && self.dialogs.is_empty()
@@ -159,6 +166,9 @@ impl Model {
         }
         if let Some((_, time)) = self.word.pending {
             return Some(time.saturating_sub(self.now));
+        }
+        if let Some(delay) = silent::next_retry_in(&self.cx, &self.answers) {
+            return Some(delay);
         }
         let by_hand = &self.pages.lab.by_hand;
         if let Some(delay) = by_hand

@@ -32,7 +32,10 @@ use crate::{
         lab::{self, additions, exercise, menu, predictions, repair_shell, required_work},
         model::{Effect, dialogs::OpenDialog, job::Job, pages::page, status_line, widen},
         run::RunResult,
-        wizard::{self, Answers, WizardResult, answers::access},
+        wizard::{
+            self, Answers, WizardResult,
+            answers::{access, nodes::silent},
+        },
     },
 };
 
@@ -54,6 +57,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     let had_commands = model.shows_commands();
     let mut effects = dispatch(model, msg);
     if is_from_login {
+        dialogs::withdraw_settled(model);
         effects
             .extend(widen(model.pages.wizard.access.follow_logins(&model.cx, &mut model.answers)));
     }
@@ -194,6 +198,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         }
         Msg::SudoPassword(node, password) => pages.lab.by_hand.on_sudo_password(&node, password),
 
+        Msg::Copied(place) => cx.on_copied(place),
         Msg::Redraw => return vec![Effect::Redraw],
         Msg::Suspend => return vec![Effect::Suspend],
         Msg::Interrupt => return on_command(model, Command::Interrupt),
@@ -209,6 +214,7 @@ fn on_tick(model: &mut Model, now: Duration) -> Vec<Effect> {
     model.now = now;
     let mut effects = replay::tick(model);
     effects.extend(words::tick(model));
+    effects.extend(widen(silent::tick(&model.cx, &mut model.answers)));
     if let Some(poll) = live::poll(&model.cx, &mut model.live) {
         effects.push(poll.widen());
         effects.extend(widen(repair_shell::probe(&mut model.lab)));

@@ -67,6 +67,8 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
     let overlay = if help_area.is_some() { None } else { model.overlay };
 
     let parts = draw_panes(model, overlay, theme, area, status_rows, frame.buffer_mut());
+    let (above_status, _) =
+        layout::split_top(behind_dialogs, parts.status_line.y.saturating_sub(behind_dialogs.y));
 
     if help_area.is_some() || !model.dialogs.is_empty() {
         model.clear_targets();
@@ -82,8 +84,8 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
         model.scroll.highlight(theme, buf);
     }
     if let Some(dialog) = &model.dialog() {
-        theme.fade(behind_dialogs, buf);
-        if let Some(position) = dialog::draw(model, dialog, theme, behind_dialogs, buf) {
+        theme.fade(above_status, buf);
+        if let Some(position) = dialog::draw(model, dialog, theme, above_status, buf) {
             frame.set_cursor_position(position);
         }
     }
@@ -110,10 +112,13 @@ fn draw_panes(
         timeline: seekable_replay.is_some(),
         status_rows,
     };
-    let parts = Parts::new(area, extras);
+    let mut parts = Parts::new(area, extras);
 
     header::draw(model, theme, &parts, buf);
     draw_body(model, overlay, theme, &parts, buf);
+    if stays_together(model, theme) {
+        parts = parts.pulled_together(question::used_rows(parts.body, buf));
+    }
     if model.replay.is_none() {
         buttons::draw_buttons(model, &outline, theme, parts.buttons, buf);
     }
@@ -127,6 +132,12 @@ fn draw_panes(
         replay::view::draw_progress_bar(model, replay, theme, area, buf);
     }
     parts
+}
+
+/// In a tall window, the buttons would otherwise be far from their question.
+fn stays_together(model: &Model, theme: &Theme) -> bool {
+    let is_only_page = model.overlay.is_none() && model.replay.is_none();
+    is_only_page && theme.has_keys && page!(model, question()).is_some()
 }
 
 /// A replay of the wizard has no extra panes: they need answers that the log does not have.

@@ -11,10 +11,11 @@ use std::{
     },
 };
 
-use crossterm::{clipboard::CopyToClipboard, execute};
 use ratatui::{Terminal, backend::Backend};
 
-use super::{Services, by_hand::OpenShell, guard, jobs, prompter::PendingPrompts, replay};
+use super::{
+    Services, by_hand::OpenShell, clipboard, guard, jobs, prompter::PendingPrompts, replay,
+};
 use crate::{
     cluster::MemberName,
     runtime::ssh::{
@@ -80,7 +81,7 @@ impl EffectRunner {
                     let _ = seek_tx.send(to_ms);
                 }
             }
-            Effect::Copy(text) => execute!(io::stdout(), CopyToClipboard::to_clipboard_from(text))?,
+            Effect::Copy(text) => clipboard::copy(text, messages)?,
             Effect::Suspend => {
                 guard::suspend()?;
                 screen.clear()?;

@@ -38,7 +38,7 @@ pub fn try_login(
         let reason = "internal error; please report it".to_owned();
         request
             .address
-            .map(|address| (address, LoginResult::Failed { stage: LoginStage::Connect, reason }))
+            .map(|address| (address, LoginResult::Failed { stage: LoginStage::Unusable, reason }))
     })?;
     Some(JobResult::Wizard(WizardResult::LoginFinished { address, login }))
 }
@@ -97,6 +97,7 @@ fn failed_login_stage(failure: &ConnectFailure) -> LoginStage {
         }
         Some(FindingId::LoginRefused) => LoginStage::Login,
         Some(FindingId::NoRoot) => LoginStage::Root,
-        _ => LoginStage::Connect,
+        _ if failure.retryable => LoginStage::Connect,
+        _ => LoginStage::Unusable,
     }
 }

@@ -34,6 +34,7 @@ pub fn resolve(machine: &Machine) -> SshRoute {
         key_name: Some(settings.known_hosts_name()),
         address: machine.address.or_else(|| member_address(&settings)),
         via: settings.jump,
+        has_proxy_command: settings.proxy_command.is_some(),
         target: Some(settings.host),
     }
 }

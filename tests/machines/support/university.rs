@@ -45,7 +45,7 @@ pub(crate) struct University<'a> {
     /// The originals of the PEM files, and the wrapper for ssh.
     outside: TempDir,
     /// Of the machines' host keys, as the course hands them out.
-    fingerprints: String,
+    pub(crate) fingerprints: String,
     pub(crate) program: PathBuf,
 }
 
@@ -92,6 +92,14 @@ impl<'a> University<'a> {
     /// The student's home and working directory on this computer.
     pub(crate) fn home(&self) -> &Path {
         self.home.path()
+    }
+
+    /// Moves the PEM files from the machines to the student's home on this computer.
+    pub(crate) fn move_files_here(&self) {
+        self.lab.run_on_all(&format!("rm /home/{USER}/*.pem\n"));
+        for name in FILES {
+            fs::copy(self.outside.path().join(name), self.home().join(name)).expect("a copy");
+        }
     }
 
     /// The cluster file that the wizard saves.

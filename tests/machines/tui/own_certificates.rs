@@ -6,7 +6,8 @@ use super::by_hand::{answer_if_asked, select};
 use crate::support::{
     lab::Lab,
     screen::{DOWN, ENTER, LEFT, RIGHT},
-    university::{PASSWORD, University, log_in},
+    university::{PASSWORD, USER, University, log_in},
+    wizard::{HOST_KEYS_PAGE, LOGIN_PAGE, NODES_PAGE},
 };
 
 const CTRL_U: &str = "\x15";
@@ -72,6 +73,57 @@ pub(crate) fn twenty_keys_lead_from_a_students_files_to_the_member_table(lab: &L
     for (node, found) in running {
         assert_eq!(found, format!("/usr/bin/etcd\netcd-cluster-0\n{LAB_SETTINGS}"), "{node}");
     }
+}
+
+pub(crate) fn a_late_machine_and_files_in_the_current_folder_lead_to_a_client_that_writes(
+    lab: &Lab,
+) {
+    let university = University::prepare(lab);
+    university.move_files_here();
+    lab.power_off("icc-etcd-4");
+
+    let mut session = university.start(&[], (80, 24));
+    session.answer_each(&[("Enter practice", DOWN), ("▸ Set up your own servers", ENTER)]);
+    let rows = lab.nodes().into_iter().map(|node| format!("{USER}@{}\r", lab.address(node)));
+    session.answer(NODES_PAGE, &rows.collect::<String>());
+    session.wait_longer("quorate keeps trying", 3);
+    session.press(ENTER);
+    session.wait_for(&format!("{} does not answer.", lab.address("icc-etcd-4")));
+
+    lab.up();
+    session.wait_until("five machines", 3, |screen| screen.matches("new host key").count() == 5);
+    session.press(ENTER);
+    session.wait_for(HOST_KEYS_PAGE);
+    session.paste(&university.fingerprints);
+    session.answer_each(&[
+        (LOGIN_PAGE, ENTER),
+        ("▸ Password", &format!("{PASSWORD}{ENTER}")),
+        ("▸ Use them", ENTER),
+        ("▸ The lab", ENTER),
+    ]);
+    session.wait_for("icc-etcd-3, icc-etcd-4 and icc-etcd-5");
+    assert_eq!(files_with_key(&university), "./kubernetes-key.pem");
+
+    session.answer_each(&RUN_ALL);
+    session.wait_longer("Your cluster is up.", 18);
+    for node in lab.nodes() {
+        let is_its_row = |row: &str| row.contains(node) && row.contains(&lab.address(node));
+        session.wait_until("the member table", 1, |screen| screen.lines().any(is_its_row));
+    }
+
+    session.pick(RIGHT, "Connect");
+    session.wait_for("Which application do you want to connect?");
+    session.pick(DOWN, "etcdctl");
+    session.answer_each(&[("impersonate a member", DOWN), ("▸ Use the members'", ENTER)]);
+    session.wait_for("all five members served a read");
+
+    let files = at_home(&university, "cd icc-etcd/etcdctl; /bin/tar -c . | /usr/bin/base64");
+    let folder = university.home().join("icc-etcd/etcdctl").display().to_string();
+    let client = format!(
+        "mkdir -p {folder}; base64 -d <<'END' | tar -xC {folder}\n{files}\nEND\n\
+         env -i sh -c '. {folder}/etcdctl.env; /usr/bin/etcdctl put written yes'\n"
+    );
+    assert_eq!(lab.run_on("icc-etcd-1", &client), "OK");
 }
 
 pub(crate) fn files_that_are_copied_by_hand_can_replace_a_new_ca(lab: &Lab) {

@@ -17,6 +17,7 @@ use quorate::{
         findings::{Diagnosis, Wording},
         script::quote,
     },
+    ui::screen::frame::CopiedTo,
     ui::screen::{
         Effect, Exit, Job, Model, Msg, PageId,
         cluster::pages::commands::Commands,
@@ -71,7 +72,14 @@ fn c_copies_the_selected_step_and_the_mouse_belongs_to_the_terminal() {
     key(&mut model, KeyCode::Down);
     let copies = |effect: &Effect| matches!(effect, Effect::Copy(text) if text == "etcdctl defrag --cluster --command-timeout 1h");
     assert!(letter(&mut model, 'c').iter().any(copies));
-    assert_shows(&model, "If it does not paste");
+    assert!(!crate::ui_text(&model).contains("Copied"));
+    for (place, notice) in [
+        (CopiedTo::Clipboard, "Copied to the clipboard."),
+        (CopiedTo::TerminalOnly, "The clipboard may still have its old text."),
+    ] {
+        quorate::ui::screen::update(&mut model, quorate::ui::screen::Msg::Copied(place));
+        assert_shows(&model, notice);
+    }
 
     assert!(matches!(enter(&mut page())[..], [Effect::Exit(Exit::Check), ..]));
     key(&mut model, KeyCode::Esc);

@@ -7,7 +7,7 @@ use quorate::{
     cluster::{EtcdVersion, MemberName},
     logic::{
         connect::{
-            Client, ClientAccess, Connection,
+            Client, ClientAccess, ClientKey, Connection,
             client_status::{ClientStatus, Requirements},
             outcome::{
                 Answer, Authentication, Certificate, CertificateChange, Outcome, Proof, Route,
@@ -67,12 +67,44 @@ pub(crate) fn naming() -> Model {
     model
 }
 
+/// Presses Enter, and answers the page's question about the application's key.
+fn ask(model: &mut Model, key: Result<ClientKey, JobError>) {
+    let effects = press(model, KeyCode::Enter);
+    assert!(matches!(effects[..], [Effect::Job(Job::Cluster(ClusterJob::PreviewConnection(_)))]));
+    update(model, Msg::Done(ClusterResult::ConnectionPreviewed(key).into()));
+}
+
+#[test]
+fn the_members_key_takes_one_warning_and_a_deliberate_choice() {
+    let members = ClientKey::Members { certificate: "/home/jo/kubernetes.pem".into() };
+    let mut model = page();
+    ask(&mut model, Ok(members.clone()));
+    crate::assert_shows(&model, "Anyone with its key can impersonate a member.");
+    assert!(press(&mut model, KeyCode::Enter).is_empty());
+
+    ask(&mut model, Ok(members.clone()));
+    key(&mut model, KeyCode::Down);
+    let effects = press(&mut model, KeyCode::Enter);
+    assert!(
+        matches!(&effects[..], [Effect::Job(Job::Cluster(ClusterJob::Connect(_, key)))] if *key == members)
+    );
+}
+
+#[test]
+fn a_connection_that_is_certain_to_fail_asks_for_no_confirmation() {
+    let mut model = page();
+    ask(&mut model, Err(JobError::new("nothing was written: no certificate for Patroni")));
+    assert!(model.dialogs.is_empty());
+    crate::assert_shows(&model, "no certificate for Patroni");
+}
+
 /// Presses Enter, confirms, and returns the client that the page asks for.
 pub(crate) fn submit(model: &mut Model) -> Client {
-    type_text(model, "\nyes");
+    ask(model, Ok(ClientKey::Own));
+    type_text(model, "yes");
     let effects = press(model, KeyCode::Enter);
     let client = effects.into_iter().find_map(|effect| match effect {
-        Effect::Job(Job::Cluster(ClusterJob::Connect(client))) => Some(client),
+        Effect::Job(Job::Cluster(ClusterJob::Connect(client, _))) => Some(client),
         _ => None,
     });
     client.expect("a job")
@@ -156,7 +188,11 @@ fn every_application_shows_where_its_files_go() {
 #[test]
 fn enter_alone_issues_no_key() {
     for mut model in [page(), naming()] {
-        assert!((0..5).all(|_| press(&mut model, KeyCode::Enter).is_empty()));
+        for _ in 0..2 {
+            ask(&mut model, Ok(ClientKey::Own));
+            assert!(press(&mut model, KeyCode::Enter).is_empty());
+        }
+        ask(&mut model, Ok(ClientKey::Own));
         assert!(ui_text(&model).contains("Connect this application?"), "{}", ui_text(&model));
     }
 }

@@ -72,6 +72,17 @@ fn pages() {
     }
 }
 
+#[test]
+fn without_a_quorum_the_picture_has_no_lines_to_the_members_that_are_down() {
+    let has_cross = |signs: &str| {
+        let mut scene = Scene::new(signs.len(), SHORT);
+        scene.poll(signs);
+        scene.break_path(0, 4);
+        crate::ui_text(&scene.model).contains('×')
+    };
+    assert!(has_cross("++++x") && !has_cross("wwxxx"));
+}
+
 /// What the header, the table and the picture have to show for these signs of [`Scene::status`].
 fn assert_agreement(screen: &str, signs: &str, is_ascii: bool, has_picture: bool) {
     let voters = signs.chars().filter(|sign| !"l-".contains(*sign)).count();

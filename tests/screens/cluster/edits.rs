@@ -509,9 +509,10 @@ fn a_cluster_without_tls_is_offered_the_move_instead_of_a_repair() {
 
 #[test]
 fn a_change_that_failed_leads_back_to_the_cluster_but_a_setup_does_not() {
-    for (back, goes_back) in
-        [(OpenedFrom::Cluster { in_wizard: false }, true), (OpenedFrom::Wizard, false)]
-    {
+    for (back, goes_back) in [
+        (OpenedFrom::Cluster { in_wizard: false }, true),
+        (OpenedFrom::Wizard { has_unnamed: false }, false),
+    ] {
         let mut model =
             model_at(include_str!("../../fixtures/screens/rolled-back.ndjson"), u64::MAX);
         model.capabilities.back = Some(back);

@@ -56,6 +56,15 @@ fn minimum(drawn: &Cell) -> f64 {
 }
 
 #[test]
+fn the_headline_of_a_fault_has_the_terminals_own_text_color() {
+    let screen = draw(&crate::model_at(crate::NO_PACKAGES, u64::MAX), 80, 24);
+    let mut rows = screen.backend().buffer().content.chunks(80).skip(2);
+    let headline = rows.find(|row| row[1].symbol() == "✗").expect("a headline");
+    assert_eq!(headline[1].fg, Color::Red);
+    assert!(headline[2..].iter().all(|cell| cell.fg == Color::Reset));
+}
+
+#[test]
 fn plain_output_colors_only_a_warnings_sign() {
     assert_eq!(Paint(true).warning("! slow"), "\x1b[30;43m!\x1b[0m\x1b[1m slow\x1b[0m");
     assert_eq!(Paint(false).warning("! slow"), "! slow");

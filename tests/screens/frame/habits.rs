@@ -128,7 +128,7 @@ fn needs_deliberate_choice(effect: &Effect) -> bool {
     match effect {
         Effect::Send(RunCommand::Drill(_) | RunCommand::Remedy { .. })
         | Effect::Exit(Exit::UndoAll | Exit::StartOver)
-        | Effect::Job(Job::Cluster(ClusterJob::Connect(_)))
+        | Effect::Job(Job::Cluster(ClusterJob::Connect(..)))
         | Effect::Reply { reply: Reply::Yes, .. } => true,
         Effect::Send(command) => command.is_approval(),
         Effect::Job(Job::Cluster(ClusterJob::Backup(job))) => matches!(job, BackupJob::Rehearse(_)),
@@ -440,7 +440,7 @@ fn an_overlay_takes_the_keys_of_less() {
 #[test]
 fn esc_leaves_a_plan_that_is_still_being_prepared() {
     let mut model = model_at(HEALTHY, 100);
-    model.capabilities.back = Some(quorate::ui::screen::OpenedFrom::Wizard);
+    model.capabilities.back = Some(quorate::ui::screen::OpenedFrom::Wizard { has_unnamed: false });
     let effects = press(&mut model, KeyCode::Esc);
     assert!(matches!(
         effects[..],

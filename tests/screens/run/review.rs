@@ -311,7 +311,7 @@ fn the_wizards_first_setup_is_one_list() {
     etcd.backup = Some(BackupPolicy::default());
     etcd.settings.insert("listen-metrics-urls".to_owned(), "http://0.0.0.0:2381".to_owned());
     model.inputs_mut().spec = Some(Spec::new(cluster(), etcd));
-    model.capabilities.back = Some(OpenedFrom::Wizard);
+    model.capabilities.back = Some(OpenedFrom::Wizard { has_unnamed: false });
     snapshot("review-first-setup", model);
 }
 

@@ -191,6 +191,9 @@ fn an_unreachable_machine_holds_nothing_up_but_access_is_not_done() {
     let_in(&mut model);
     fail(&mut model, 3, LoginStage::Connect);
     key(&mut model, KeyCode::Enter);
+    assert_shows(&model, "Continue anyway");
+    key(&mut model, KeyCode::Down);
+    key(&mut model, KeyCode::Enter);
     assert_shows(&model, "─ Access ─ ▸ Certificates");
 }
 

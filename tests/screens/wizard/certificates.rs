@@ -25,7 +25,7 @@ use super::navigation::etcd;
 use crate::{cluster::edits::type_text, key, snapshot, ui_text, words};
 
 /// A Unix time at which the certificates are valid.
-const NOW: i64 = 1_795_000_000;
+pub(super) const NOW: i64 = 1_795_000_000;
 
 /// The page, with five members that have addresses.
 pub(crate) fn page() -> Model {
@@ -69,12 +69,12 @@ fn company(wanted: &FolderRequest) -> Vec<File> {
     files
 }
 
-fn file(name: &str, bytes: Vec<u8>) -> File {
+pub(super) fn file(name: &str, bytes: Vec<u8>) -> File {
     File { name: name.to_owned(), bytes: Secret::new(bytes), open_to_others: false }
 }
 
 /// Stands in for the thread that reads the folder.
-fn read(wanted: &FolderRequest, files: &[File]) -> FolderContents {
+pub(super) fn read(wanted: &FolderRequest, files: &[File]) -> FolderContents {
     let sorted = Sorted::of(files, &[]);
     let needs: Vec<Need> = wanted.needs.iter().map(|(need, _)| need.clone()).collect();
     let serves = sorted.serve(&needs);

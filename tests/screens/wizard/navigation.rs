@@ -143,7 +143,7 @@ fn answers_kept_by_an_older_release_still_open() {
 fn not_yet_leads_back() {
     for code in [KeyCode::Enter, KeyCode::Esc] {
         let mut model = model_at(NO_PACKAGES, 500);
-        model.capabilities.back = Some(OpenedFrom::Wizard);
+        model.capabilities.back = Some(OpenedFrom::Wizard { has_unnamed: false });
         assert!(ui_text(&model).contains("▸ Review"), "{}", ui_text(&model));
         update(&mut model, Msg::Key(KeyCode::End.into()));
         let effects = update(&mut model, Msg::Key(code.into()));
@@ -151,7 +151,7 @@ fn not_yet_leads_back() {
         assert!(effects.iter().any(back), "{code:?}");
     }
     let mut model = model_at(FOREIGN_DATA, u64::MAX);
-    model.capabilities.back = Some(OpenedFrom::Wizard);
+    model.capabilities.back = Some(OpenedFrom::Wizard { has_unnamed: false });
     let effects = update(&mut model, Msg::Key(KeyCode::Esc.into()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Back)]));
 }

@@ -255,6 +255,8 @@ fn machines_that_were_not_searched_are_not_said_to_have_no_certificates() {
     let mut model = waiting();
     let silent = LoginResult::Failed { stage: LoginStage::Connect, reason: "timeout".to_owned() };
     finish_logins(&mut model, &silent);
+    assert_shows(&model, "Continue anyway");
+    press(&mut model, &[Down, Enter]);
     assert_shows(&model, "quorate could not look on the machines");
 }
 

@@ -23,7 +23,7 @@ use super::navigation::{self as wizard, logged_in};
 use crate::{assert_shows, draw, snapshot, ui_text, words};
 
 /// Arrows, `⌫` and `⌦` stand for their keys, `⎋` for Esc, and a capital letter after `^` for Ctrl.
-fn press(model: &mut Model, keys: &str) -> Vec<Effect> {
+pub(super) fn press(model: &mut Model, keys: &str) -> Vec<Effect> {
     let mut effects = Vec::new();
     let mut keys = keys.chars();
     while let Some(ch) = keys.next() {
@@ -46,7 +46,7 @@ fn press(model: &mut Model, keys: &str) -> Vec<Effect> {
     effects
 }
 
-fn typed(keys: &str) -> Model {
+pub(super) fn typed(keys: &str) -> Model {
     let mut model = Model::from(Context { page: PageId::NODES, ..Context::default() });
     press(&mut model, keys);
     model
@@ -68,13 +68,13 @@ fn lines(model: &Model) -> String {
         .join(", ")
 }
 
-fn members(model: &Model) -> String {
+pub(super) fn members(model: &Model) -> String {
     let members = model.answers.nodes.members().expect("valid rows");
     members.iter().map(|(name, ip)| format!("{name} {ip}")).collect::<Vec<_>>().join(", ")
 }
 
 /// Ends the lookup of a line; an empty address is none.
-fn resolve(model: &mut Model, line: &str, address: &str) {
+pub(super) fn resolve(model: &mut Model, line: &str, address: &str) {
     let machine = Box::new(parse_machine(line).expect("a machine"));
     let route = SshRoute {
         host: machine.ssh_host(),
@@ -90,12 +90,12 @@ fn finish(model: &mut Model, address: &str, login: LoginResult) {
     update(model, Msg::Done(WizardResult::LoginFinished { address, login }.into()));
 }
 
-fn log_in(model: &mut Model, address: &str, hostname: &str) {
+pub(super) fn log_in(model: &mut Model, address: &str, hostname: &str) {
     let facts = Facts { hostname: hostname.to_owned(), ..Facts::assumed(Release::Trixie) };
     finish(model, address, logged_in(RootAccess::Sudo, 9, Some(Box::new(facts))));
 }
 
-fn fail(model: &mut Model, address: &str, stage: LoginStage) {
+pub(super) fn fail(model: &mut Model, address: &str, stage: LoginStage) {
     finish(
         model,
         address,

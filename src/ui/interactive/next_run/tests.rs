@@ -125,8 +125,10 @@ fn an_approval_in_advance_covers_only_the_setup_and_its_repetition() {
 
 #[test]
 fn the_next_run_knows_its_origin_its_reviewed_plan_and_its_drill() {
-    let (wizard, cluster) =
-        (Some(OpenedFrom::Wizard), Some(OpenedFrom::Cluster { in_wizard: true }));
+    let (wizard, cluster) = (
+        Some(OpenedFrom::Wizard { has_unnamed: false }),
+        Some(OpenedFrom::Cluster { in_wizard: true }),
+    );
     let table: [(&[Turn], _, _, _); 6] = [
         (&[(Exit::Rerun, FAILED)], wizard, true, false),
         (&[(Exit::CheckForDrill, WELL)], wizard, true, true),

@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use super::importer::Importer;
 use crate::{
-    app::{known_clusters, new_cluster::LocalFiles, user_files::completion::complete},
+    app::{
+        certificates::sorting, known_clusters, new_cluster::LocalFiles,
+        user_files::completion::complete,
+    },
     runtime::{
         engine::connector::ssh::SshConnector,
         fetch::search::search,
@@ -72,6 +75,10 @@ impl Services for WizardServices {
             WizardJob::ReadFolder(request) => {
                 let result = self.files.read_folder(&request)?.map(Box::new).map_err(JobError::new);
                 WizardResult::FolderRead { request, result }
+            }
+            WizardJob::ReadCurrentFolder(request) => {
+                let contents = sorting::glance(&request).map(Box::new);
+                WizardResult::CurrentFolderRead { request, contents }
             }
             WizardJob::WriteCsrs { cluster, folder, members, problems } => {
                 WizardResult::CsrsWritten(

@@ -10,7 +10,10 @@ use crate::{
     app::confirmation::{instruction, reset_warning_for},
     cluster::{MemberName, url_login},
     event::Remedy,
-    logic::{connect::Client, steps::backup::status::BackupEntry},
+    logic::{
+        connect::{Client, ClientKey},
+        steps::backup::status::BackupEntry,
+    },
     ui::screen::{
         frame::{
             Choice, Context, DialogView, Exit, JobError,
@@ -31,7 +34,7 @@ pub enum ClusterDialog {
     /// Shows why a fix could not write its files. The status line is too short for that.
     NotSaved(JobError),
     /// Confirms writing an application's files, which can include a new private key.
-    Connect { client: Client, needs_key: bool },
+    Connect { client: Client, key: ClientKey },
     /// Asks what to do with a backup.
     Backup(BackupEntry),
 }
@@ -68,7 +71,7 @@ impl ClusterDialog {
                 [error.to_sentence()],
                 Input::Choices(vec![Choice::cancel()]),
             ),
-            Self::Connect { client, needs_key } => connect(client, *needs_key),
+            Self::Connect { client, key } => connect(client, key),
             Self::Backup(_) => {
                 let text = "A rehearsal restores it into a scratch etcd on one node, and leaves the \
                             cluster alone. A restore first shows its plan, and what would be lost.";
@@ -88,7 +91,7 @@ impl ClusterDialog {
                 CertificateFiles::NewCa,
             )))],
             Self::NotSaved(_) => Vec::new(),
-            Self::Connect { client, .. } => pages.connect.on_confirmed(client),
+            Self::Connect { client, key } => pages.connect.on_confirmed(client, key),
             Self::Backup(entry) if *index == 0 => {
                 pages.backups.start("Rehearsing", BackupJob::Rehearse(entry))
             }
@@ -106,14 +109,25 @@ pub(crate) fn describe_reset(live: &Live, effect: &str, name: &str) -> Vec<Strin
     paragraphs
 }
 
-fn connect(client: &Client, needs_key: bool) -> DialogView {
-    let text = if needs_key {
-        format!(
+fn connect(client: &Client, key: &ClientKey) -> DialogView {
+    let text = match key {
+        ClientKey::None => format!("{client} gets its settings. It needs no private key."),
+        ClientKey::Own => format!(
             "{client} gets its settings and a private key, unless its key is still good. Anyone \
              with that key can connect to the cluster."
-        )
-    } else {
-        format!("{client} gets its settings. It needs no private key.")
+        ),
+        ClientKey::Members { certificate } => {
+            let file = certificate.file_name().unwrap_or_default().display();
+            let paragraphs = [
+                format!(
+                    "The CA's key is not here, so quorate cannot issue a certificate. {client} can \
+                     use the members' own {file}, as the lab does."
+                ),
+                "Anyone with its key can impersonate a member.".to_owned(),
+            ];
+            let input = Input::confirm("Use the members' certificate");
+            return DialogView::new("Share the members' key?", paragraphs, input);
+        }
     };
     DialogView::new("Connect this application?", [text], Input::confirm("Connect it"))
 }

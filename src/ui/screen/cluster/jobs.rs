@@ -17,7 +17,7 @@ use crate::{
     app::edits::{EditJob, EditReport},
     cluster::MemberName,
     logic::{
-        connect::{Client, Connection, client_status::ClientStatus, outcome::Outcome},
+        connect::{Client, ClientKey, Connection, client_status::ClientStatus, outcome::Outcome},
         machine_list::Machine,
         survey::{firewall_survey::FirewallSurvey, journal::JournalTail},
     },
@@ -52,8 +52,11 @@ pub enum ClusterJob {
     CheckStatus,
     /// Look for changes in the cluster's folder; responds with [`ClusterResult::FolderWatched`].
     WatchFolder,
+    /// Find out which key an application would get; responds with
+    /// [`ClusterResult::ConnectionPreviewed`].
+    PreviewConnection(Client),
     /// Test and write an application's files; responds with [`ClusterResult::Connected`].
-    Connect(Client),
+    Connect(Client, ClientKey),
 }
 
 pub enum ClusterProgress {
@@ -89,6 +92,7 @@ pub enum ClusterResult {
     StatusChecked(StatusFindings),
     /// Whether the folder has changed since this run, or why its files cannot be used.
     FolderWatched(Result<bool, JobError>),
+    ConnectionPreviewed(Result<ClientKey, JobError>),
     Connected(Result<Box<Outcome>, JobError>),
 }
 
@@ -146,6 +150,7 @@ pub(crate) fn on_done(
         ClusterResult::ConnectionsListed(result) => pages.connect.on_listed(cx, result),
         ClusterResult::StatusChecked(found) => applications::on_status_checked(live, found),
         ClusterResult::ApplicationsChecked(statuses) => applications::on_checked(live, statuses),
+        ClusterResult::ConnectionPreviewed(key) => return pages.connect.on_previewed(cx, key),
         ClusterResult::Connected(result) => {
             if let Ok(outcome) = &result {
                 applications::on_connected(live, &outcome.connection.client);

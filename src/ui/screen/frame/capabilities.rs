@@ -60,7 +60,10 @@ pub enum OpenedFrom {
     /// The Welcome menu.
     Welcome,
     /// The pages that set up a new cluster.
-    Wizard,
+    Wizard {
+        /// A member has only a number for its name, because its machine has not answered there.
+        has_unnamed: bool,
+    },
     /// The Cluster page, to change or repair the cluster.
     Cluster { in_wizard: bool },
 }

@@ -5,7 +5,7 @@ use std::{path::Path, sync::Arc, time::Duration};
 use jiff::tz::Offset;
 
 use super::{
-    Capabilities, Computer, Effect, OpenedFrom, Overlay, PageId, RunInputs, additions::Additions,
+    Capabilities, Computer, CopiedTo, OpenedFrom, Overlay, PageId, RunInputs, additions::Additions,
     mouse::Mouse,
 };
 use crate::{
@@ -103,11 +103,15 @@ impl Context {
         self.scroll = Scroll::default();
     }
 
-    /// A terminal does not confirm that it has taken the text.
-    pub(crate) fn copy<J, D>(&mut self, commands: &str) -> Vec<Effect<J, D>> {
-        let notice = "Sent to the terminal's clipboard. If it does not paste, use the mouse.";
+    pub(crate) fn on_copied(&mut self, place: CopiedTo) {
+        let notice = match place {
+            CopiedTo::Clipboard => "Copied to the clipboard.",
+            CopiedTo::Tmux => "Copied to tmux's buffer. Outside tmux, you may paste older text.",
+            CopiedTo::TerminalOnly => {
+                "The clipboard may still have its old text. Select the rows with the mouse."
+            }
+        };
         self.notice = Some(notice.to_owned());
-        vec![Effect::Copy(commands.to_owned())]
     }
 
     /// The window's width. An unknown window counts as 80 columns wide.
@@ -147,6 +151,11 @@ impl Context {
     /// Whether this run's plan was opened from the Cluster page.
     pub(crate) fn is_from_cluster_page(&self) -> bool {
         matches!(self.capabilities.back, Some(OpenedFrom::Cluster { .. }))
+    }
+
+    /// Whether the wizard has just written this run's cluster file, and still has its answers.
+    pub(crate) fn is_from_wizard(&self) -> bool {
+        matches!(self.capabilities.back, Some(OpenedFrom::Wizard { .. }))
     }
 
     /// Whether this run changes machines, and the user has not started it yet.

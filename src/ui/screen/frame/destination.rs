@@ -1,7 +1,11 @@
 //! Navigation between pages.
 
 use super::PageId;
-use crate::{cluster::MemberName, event::Step, logic::findings::Diagnosis};
+use crate::{
+    cluster::{Address, MemberName},
+    event::Step,
+    logic::findings::Diagnosis,
+};
 
 /// A page to open, with its parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -11,6 +15,8 @@ pub enum Destination {
     Next,
     /// The previous page of the wizard.
     Previous,
+    /// The wizard's Nodes page, at the line with this address.
+    Machine(Option<Address>),
     /// A shell on a node, with the checklist of a step.
     ByHand {
         node: MemberName,

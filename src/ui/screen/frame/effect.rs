@@ -68,7 +68,7 @@ pub enum Effect<J, D> {
     Seek {
         to_ms: u64,
     },
-    /// Offer text to the terminal's clipboard.
+    /// Put text on the clipboard; responds with `Msg::Copied`.
     Copy(String),
     /// Release the terminal until the program is in the foreground again.
     Suspend,
@@ -122,6 +122,15 @@ impl<J, D> Effect<J, D> {
     }
 }
 
+/// How far an [`Effect::Copy`] has got.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CopiedTo {
+    Clipboard,
+    Tmux,
+    /// The terminal was offered the text. Most ignore that, and none confirms it.
+    TerminalOnly,
+}
+
 /// A run to replay on top of the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplaySource {
@@ -143,6 +152,8 @@ pub enum Exit {
     StartOver,
     /// Return to the page that started the run. The wizard keeps all answers.
     Back,
+    /// Return to the wizard's Nodes page.
+    BackToNodes,
     /// Start the same run again, and reopen the screen.
     Rerun,
     /// Reopen the screen with a read-only check of all members.
@@ -173,7 +184,12 @@ impl Exit {
             | Self::AutomaticCheck
             | Self::Repair
             | Self::Requested => true,
-            Self::Quit | Self::Saved | Self::Back | Self::Done | Self::Terminated => false,
+            Self::Quit
+            | Self::Saved
+            | Self::Back
+            | Self::BackToNodes
+            | Self::Done
+            | Self::Terminated => false,
         }
     }
 }

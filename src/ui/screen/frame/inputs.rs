@@ -14,6 +14,8 @@ use crate::logic::{
 pub struct Computer {
     /// The user's home directory, shown as `~`.
     pub home: Option<PathBuf>,
+    /// The folder in which the wizard was started.
+    pub current_dir: Option<PathBuf>,
     /// The local offset from UTC; `None` means UTC.
     pub offset: Option<Offset>,
     /// The folder of the practice machines, if it is not the default one.

@@ -17,6 +17,7 @@ const MAX_CHAPTERS_WIDTH: u16 = 38;
 const MIN_HEIGHT_FOR_BOTTOM_PANE: u16 = 32;
 /// The rows above the page: the title and the steps.
 pub(crate) const HEADER_ROWS: u16 = 2;
+const USUAL_HEIGHT: u16 = 24;
 /// The height of a page at 80×24, in rows.
 const BODY_ROWS: u16 = 20;
 
@@ -87,6 +88,22 @@ impl Parts {
             timeline,
             status_line,
             hints,
+        }
+    }
+
+    /// Moves the last rows up, so that they follow a body of which only `used_rows` are drawn. They
+    /// end no earlier than at 80×24.
+    pub(crate) fn pulled_together(self, used_rows: u16) -> Self {
+        let after_content = self.body.height.saturating_sub(used_rows.saturating_add(1));
+        let after_usual_end = self.hints.bottom().saturating_sub(self.header.y + USUAL_HEIGHT);
+        let spare = after_content.min(after_usual_end);
+        let moved = |area: Rect| Rect { y: area.y - spare, ..area };
+        Self {
+            body: split_bottom(self.body, spare).0,
+            buttons: moved(self.buttons),
+            status_line: moved(self.status_line),
+            hints: moved(self.hints),
+            ..self
         }
     }
 }

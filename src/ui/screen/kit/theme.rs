@@ -65,14 +65,16 @@ impl Theme {
         Span::styled(format!(" {text} "), style)
     }
 
-    /// A sentence in the role's color, then one in bold: what happened, and what it means.
+    /// A sentence in the role's color, then one in bold: what happened, and what it means. No red is
+    /// readable enough on both white and black, so a fault has that color only in its symbol.
     pub(crate) fn headline(
         &self,
         symbol: Span<'static>,
         event: &str,
         meaning: &str,
     ) -> Line<'static> {
-        let style = symbol.style.patch(self.strong);
+        let is_fault = symbol.style.fg == self.bad.fg;
+        let style = if is_fault { self.plain } else { symbol.style }.patch(self.strong);
         let mut line = Line::from(vec![symbol, Span::styled(format!(" {event}"), style)]);
         if !meaning.is_empty() {
             line.push_span(Span::styled(format!(" {meaning}"), self.strong));

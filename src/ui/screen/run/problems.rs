@@ -185,6 +185,7 @@ fn describe_changed_steps(run: &RunView) -> String {
         parts.push("the earlier etcd was stopped".to_owned());
     }
 
+    let total = run.nodes.len();
     let changed = run.changed_steps();
     for (step, done) in &changed {
         let label = match step {
@@ -194,9 +195,10 @@ fn describe_changed_steps(run: &RunView) -> String {
             Step::Start => "etcd started",
             _ => continue,
         };
-        if *done > 0 {
-            parts.push(format!("{label} on {done} of {}", run.nodes.len()));
-        }
+        parts.push(match done {
+            0 => format!("a part of {} on {} of {total}", step.title(), run.changed(*step).count()),
+            _ => format!("{label} on {done} of {total}"),
+        });
     }
 
     match parts.as_slice() {

@@ -151,3 +151,15 @@ pub(super) fn compare_fingerprint(model: &mut Model, text: &str) -> Option<Strin
         "It does not match what you pasted: this may be another machine.".to_owned()
     })
 }
+
+/// Closes the dialogs whose question has been settled in another way.
+pub(super) fn withdraw_settled(Model { cx, pages, dialogs, answers, .. }: &mut Model) {
+    for open in std::mem::take(dialogs) {
+        match &open.dialog {
+            Dialog::Wizard(dialog) if !dialog.is_needed(answers) => {
+                dialog.on_withdrawn(cx, answers, &mut pages.wizard);
+            }
+            _ => dialogs.push_back(open),
+        }
+    }
+}

@@ -12,7 +12,7 @@ use crate::{
         ssh::prompt::{PresentedHostKey, Prompt},
     },
     ui::screen::{
-        frame::JobError,
+        frame::{CopiedTo, JobError},
         model::job::{JobProgress, JobResult},
         replay::{LoadedReplay, SeekResult},
     },
@@ -64,6 +64,8 @@ pub enum Msg {
     ShellSilent(MemberName, bool),
     /// The shell has ended: with `exit`, or else for this reason.
     ShellEnded(MemberName, Option<String>),
+    /// The result of `Effect::Copy`.
+    Copied(CopiedTo),
     /// The window's new size, in columns and rows.
     Resized(u16, u16),
     /// The process resumed (SIGCONT), so the terminal's contents are unknown.

@@ -37,6 +37,10 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
         },
         Destination::Next => return widen(order::go_forward(cx, answers)),
         Destination::Previous => return widen(order::go_back(cx, answers)),
+        Destination::Machine(address) => {
+            model.pages.wizard.nodes.open_at(cx, answers, address);
+            return Vec::new();
+        }
         Destination::ByHand { node, step } => {
             return widen(model.pages.lab.by_hand.open(cx, lab, node, step));
         }

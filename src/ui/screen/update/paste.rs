@@ -57,9 +57,6 @@ pub(super) fn offer(model: &mut Model, text: &str) -> Option<Vec<Effect>> {
     }
 
     let effects = page!(mut model, on_paste(text), |effects: Option<_>| effects.map(widen));
-    let Model { dialogs, answers, .. } = model;
-    dialogs.retain(
-        |open| !matches!(&open.dialog, Dialog::Wizard(dialog) if !dialog.is_needed(answers)),
-    );
+    dialogs::withdraw_settled(model);
     effects
 }

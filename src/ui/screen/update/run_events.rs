@@ -71,7 +71,10 @@ fn on_ready(model: &mut Model) -> Option<Effect> {
     model.sync();
     model.select_busy_node();
 
-    if plan_would_reveal_fault(model) || has_nothing_to_continue(model) {
+    if model.capabilities.back == Some(OpenedFrom::Wizard { has_unnamed: true }) {
+        // Every machine answers now, so the wizard can find out its host name.
+        Some(Effect::Exit(Exit::BackToNodes))
+    } else if plan_would_reveal_fault(model) || has_nothing_to_continue(model) {
         Some(Effect::Exit(Exit::Check))
     } else if model.page == PageId::Run && model.needs_review() {
         Some(continue_lab(model).unwrap_or(Effect::Open(Destination::Page(PageId::Review))))

@@ -159,7 +159,8 @@ fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<Str
     let message = message.unwrap_or_else(|| problems::headline(model));
 
     let mut lines = vec![format!("{run_kind} of {name} ended after {duration}. {message}")];
-    lines.extend(change_line(model));
+    // One member's problem must not stand for an outage of the whole cluster.
+    lines.extend(change_line(model).or_else(|| model.cluster().outage(name)));
     lines.extend([
         format!("  Changed       {}", problems::describe_changes(model)),
         format!("  To continue   {}", command_line::to_continue(model)),

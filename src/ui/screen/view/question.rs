@@ -76,7 +76,7 @@ fn draw_why(model: &Model, theme: &Theme, content_rows: u16, area: Rect, buf: &m
     }
 }
 
-fn used_rows(area: Rect, buf: &Buffer) -> u16 {
+pub(super) fn used_rows(area: Rect, buf: &Buffer) -> u16 {
     let is_used = |row: &Rect| row.positions().any(|position| buf[position].symbol() != " ");
     area.rows().rfind(is_used).map_or(0, |row| row.bottom() - area.top())
 }

@@ -1,11 +1,15 @@
 //! The wizard's dialogs.
 
 use super::{
-    Answers, Effect, Outcome, order,
+    Answers, Effect, Outcome,
+    answers::nodes::silent,
+    order,
     pages::{Pages, host_keys},
     save,
 };
 use crate::{
+    cluster::Address,
+    event::words::list,
     logic::{machine_list::MachineList, student::Student},
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey},
     ui::screen::frame::{
@@ -25,6 +29,8 @@ pub enum WizardDialog {
     Student,
     /// Asks which of several pasted lists has the members. Each has its title.
     PastedLists(Vec<(String, MachineList)>),
+    /// Names the machines that do not answer, before the wizard continues without them.
+    Silent(Vec<Address>),
     /// Asks the user to verify a host key.
     HostKey(Box<PresentedHostKey>),
     /// Confirms moving an existing cluster file aside.
@@ -37,6 +43,7 @@ impl WizardDialog {
             Self::Install { packages, replaces_sample } => install(cx, packages, *replaces_sample),
             Self::Student => student(),
             Self::PastedLists(lists) => pasted_lists(lists),
+            Self::Silent(addresses) => silent_machines(answers, addresses),
             Self::HostKey(presented) => host_key(cx, answers, presented),
             Self::MoveAside { file } => move_aside(file),
         }
@@ -51,6 +58,14 @@ impl WizardDialog {
     ) -> Vec<Effect> {
         let is_accepted = matches!(answer, Answer::Chosen(_));
         match (self, answer) {
+            (Self::Silent(addresses), Answer::Chosen(_)) => {
+                answers.nodes.accept_silence(&addresses);
+                order::go_forward(cx, answers)
+            }
+            (Self::Silent(addresses), _) => {
+                pages.nodes.open_at(cx, answers, addresses.first().copied());
+                Vec::new()
+            }
             (_, Answer::Closed) => Vec::new(),
             (Self::Install { .. }, Answer::Chosen(_)) => pages.welcome.on_install(answers),
             (Self::Student, Answer::Typed(name)) => {
@@ -69,10 +84,24 @@ impl WizardDialog {
         }
     }
 
-    /// Whether the dialog still has a question, after the user has pasted host keys.
+    /// Nodes shows what has become of the machines that were silent.
+    pub(crate) fn on_withdrawn(&self, cx: &mut Context, answers: &Answers, pages: &mut Pages) {
+        if let Self::Silent(_) = self {
+            pages.nodes.open_at(cx, answers, None);
+        }
+    }
+
+    /// Whether the dialog still has a question, after a login's result or pasted host keys.
     pub(crate) fn is_needed(&self, answers: &Answers) -> bool {
-        let Self::HostKey(presented) = self else { return true };
-        answers.access.keys.get(&presented.host).is_some_and(|key| !key.accepted)
+        match self {
+            Self::HostKey(presented) => {
+                answers.access.keys.get(&presented.host).is_some_and(|key| !key.accepted)
+            }
+            Self::Silent(addresses) => {
+                silent::machines(answers).iter().any(|address| addresses.contains(address))
+            }
+            _ => true,
+        }
     }
 }
 
@@ -93,6 +122,35 @@ fn student() -> DialogView {
     DialogView::new("Your name", [reason], student_name()).with_status_line(
         "The name goes into your run logs and your report. You can leave it empty.",
     )
+}
+
+fn silent_machines(answers: &Answers, addresses: &[Address]) -> DialogView {
+    let nodes = &answers.nodes;
+    let labels: Vec<_> = addresses.iter().map(|address| nodes.label(*address)).collect();
+    let (title, verb) = match labels.len() {
+        1 => ("Continue without this machine?", "does"),
+        _ => ("Continue without these machines?", "do"),
+    };
+    let mut paragraphs = vec![format!(
+        "{} {verb} not answer. You can plan for machines that do not exist yet, but the setup \
+         needs all of them.",
+        list(&labels)
+    )];
+
+    let names: Vec<_> =
+        addresses.iter().filter_map(|address| nodes.placeholder(*address)).collect();
+    if !names.is_empty() {
+        paragraphs.push(format!(
+            "Without an answer or a typed name, the cluster file gets {}.",
+            list(&names)
+        ));
+    }
+    let choices = vec![
+        Choice::new(ChoiceKind::Decline, "Wait, or correct the address"),
+        Choice::new(ChoiceKind::Harmless, "Continue anyway"),
+    ];
+    DialogView::new(title, paragraphs, Input::Choices(choices))
+        .with_status_line("Nothing is changed on the machines before you confirm a plan.")
 }
 
 fn pasted_lists(lists: &[(String, MachineList)]) -> DialogView {

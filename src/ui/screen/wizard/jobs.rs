@@ -50,6 +50,9 @@ pub enum WizardJob {
     },
     /// Read a folder of certificates; responds with [`WizardResult::FolderRead`].
     ReadFolder(Box<FolderRequest>),
+    /// Read only the files directly in a folder, without a prompt; responds with
+    /// [`WizardResult::CurrentFolderRead`].
+    ReadCurrentFolder(Box<FolderRequest>),
     /// Look for certificates on the nodes; responds with [`WizardResult::NodesSearched`].
     SearchNodes(Box<SearchRequest>),
     /// Write keys and signing requests for a CA; responds with [`WizardResult::CsrsWritten`].
@@ -87,6 +90,11 @@ pub enum WizardResult {
     FolderRead {
         request: Box<FolderRequest>,
         result: Result<Box<FolderContents>, JobError>,
+    },
+    /// The contents are `None` unless the folder has a certificate for one of the members.
+    CurrentFolderRead {
+        request: Box<FolderRequest>,
+        contents: Option<Box<FolderContents>>,
     },
     NodesSearched {
         request: Box<SearchRequest>,
@@ -147,6 +155,9 @@ pub(crate) fn on_done(
                 *request,
                 result.map(|contents| *contents),
             );
+        }
+        WizardResult::CurrentFolderRead { request, contents } => {
+            return pages.certificates.on_current_folder_read(cx, answers, request, contents);
         }
         WizardResult::NodesSearched { request, result } => {
             return pages.certificates.on_searched(cx, answers, request, result);

@@ -3,11 +3,14 @@
 //! Pages with nothing to ask are skipped. Going back reaches Access anyway, and loses no answer.
 
 use super::{
-    Answers, Effect,
-    answers::{access, certificates, clients, nodes},
+    Answers, Effect, WizardDialog,
+    answers::{
+        access, certificates, clients,
+        nodes::{self, silent},
+    },
     save,
 };
-use crate::ui::screen::frame::{Context, OpenedFrom, PageId, StepStatus};
+use crate::ui::screen::frame::{Context, PageId, StepStatus};
 
 /// The pages between Welcome and Review, in order, with their breadcrumb labels.
 ///
@@ -23,7 +26,7 @@ pub(crate) const PAGES: &[(PageId, &str)] = &[
 
 /// Whether the current page belongs to the wizard, including its final review.
 pub(crate) fn is_open(cx: &Context) -> bool {
-    let in_review = cx.page == PageId::Review && cx.capabilities.back == Some(OpenedFrom::Wizard);
+    let in_review = cx.page == PageId::Review && cx.is_from_wizard();
     in_review || page_index(cx.page).is_some()
 }
 
@@ -39,6 +42,11 @@ fn needs_input(cx: &Context, answers: &Answers, page: PageId) -> bool {
 /// Whether the cluster can be saved from `page`: the pages after etcd's may all be skipped.
 pub(super) fn may_save(page: PageId) -> bool {
     PAGES.iter().skip_while(|(id, _)| *id != PageId::ETCD).any(|(id, _)| *id == page)
+}
+
+/// Whether a page of the wizard is open that comes after the logins.
+pub(crate) fn is_past_access(cx: &Context) -> bool {
+    page_index(cx.page) > page_index(PageId::ACCESS)
 }
 
 /// The page's index in `PAGES`.
@@ -71,11 +79,34 @@ pub(crate) fn go_to(cx: &mut Context, answers: &mut Answers, page: PageId) -> Ve
 
 /// Opens the next page with something to ask; after the last one, saves the cluster.
 pub(crate) fn go_forward(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
+    let silent = silent::unaccepted(answers);
+    if !silent.is_empty() && page_index(cx.page).is_some() {
+        return vec![Effect::Ask(WizardDialog::Silent(silent))];
+    }
+    if let Some(address) = answers.nodes.take_latecomer()
+        && let Some(page) = page_for_latecomer(cx, answers)
+    {
+        cx.notice = Some(format!("{} answers now.", answers.nodes.label(address)));
+        return go_to(cx, answers, page);
+    }
+
     let from = page_index(cx.page).map_or(0, |index| index + 1);
     let mut after = PAGES.iter().skip(from).map(|(page, _)| *page);
     match after.find(|page| needs_input(cx, answers, *page)) {
         Some(page) => go_to(cx, answers, page),
         None => save::start(cx, answers),
+    }
+}
+
+/// A machine that answers late may need a login. It also brings its name, for which the user's own
+/// certificates have not been checked.
+fn page_for_latecomer(cx: &Context, answers: &Answers) -> Option<PageId> {
+    if !is_past_access(cx) {
+        None
+    } else if access::is_unfinished(cx, answers) {
+        Some(PageId::ACCESS)
+    } else {
+        certificates::are_own(answers).then_some(PageId::CERTIFICATES)
     }
 }
 

@@ -114,7 +114,7 @@ impl Page<Live> for Commands {
 
     fn handle_command(&mut self, cx: &mut Context, _: &mut Live, command: Command) -> Vec<Effect> {
         match (command, self.steps.get(self.selected)) {
-            (Command::TypeCommand, Some(step)) => return cx.copy(&step.commands),
+            (Command::TypeCommand, Some(step)) => return vec![Effect::Copy(step.commands.clone())],
             (Command::PageUp, _) => cx.scroll.scroll_back(cx.scroll.page_rows()),
             (Command::PageDown, _) => cx.scroll.scroll_away(cx.scroll.page_rows()),
             (Command::Back | Command::Quit, _) => return vec![self.go_back()],
@@ -133,7 +133,11 @@ impl Page<Live> for Commands {
             .zip(rows)
             .map(|(lead, row)| vec![lead, Span::styled(row, theme.strong)].into())
             .collect();
-        if let Some(last) = lines.last_mut().filter(|last| last.width() + MEANING.len() <= width) {
+        let are_enough = self.steps.iter().all(|step| !step.follows_own_work);
+        if are_enough
+            && let Some(last) =
+                lines.last_mut().filter(|last| last.width() + MEANING.len() <= width)
+        {
             last.push_span(MEANING);
         }
         lines

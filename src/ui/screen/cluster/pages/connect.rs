@@ -9,7 +9,8 @@ use self::offer::Offer;
 use crate::{
     logic::{
         connect::{
-            Client, Connection, outcome::Outcome, profile::Api, settings::split_at_commands,
+            Client, ClientKey, Connection, outcome::Outcome, profile::Api,
+            settings::split_at_commands,
         },
         findings::{FixKind, ManualStep},
         spec::Application,
@@ -35,6 +36,8 @@ pub struct Connect {
     /// The page asks for a name, to connect another application of this kind.
     naming: Option<Application>,
     name: Field,
+    /// The client whose key the front end is looking for, before the user confirms.
+    previewed: Option<Client>,
     /// The client that the front end is connecting.
     busy_with: Option<Client>,
     /// The last client, and its result.
@@ -125,14 +128,33 @@ impl Connect {
         }
     }
 
+    /// Asks for confirmation, unless connecting is certain to fail.
+    pub(crate) fn on_previewed(
+        &mut self,
+        cx: &mut Context,
+        key: Result<ClientKey, JobError>,
+    ) -> Vec<Effect> {
+        let Some(client) = self.previewed.take().filter(|_| cx.page == PageId::Connect) else {
+            return Vec::new();
+        };
+        match key {
+            Ok(key) => vec![Effect::Ask(ClusterDialog::Connect { client, key })],
+            Err(error) => {
+                self.result = Some((client, Err(error)));
+                cx.open_overlay(Overlay::Connection);
+                Vec::new()
+            }
+        }
+    }
+
     /// The user has agreed to connect `client`.
-    pub(crate) fn on_confirmed(&mut self, client: Client) -> Vec<Effect> {
+    pub(crate) fn on_confirmed(&mut self, client: Client, key: ClientKey) -> Vec<Effect> {
         if self.naming.take().is_some() {
             self.name = Field::default();
         }
         self.focus.set(Control::Client(client.clone()));
         self.busy_with = Some(client.clone());
-        vec![Effect::Job(ClusterJob::Connect(client))]
+        vec![Effect::Job(ClusterJob::Connect(client, key))]
     }
 
     pub(crate) fn on_connected(
@@ -201,7 +223,8 @@ impl Form<Live> for Connect {
     }
 
     fn activate(&mut self, cx: &mut Context, live: &mut Live, id: &Control) -> Vec<Effect> {
-        let Some(mut client) = self.selected(cx, live).filter(|_| self.busy_with.is_none()) else {
+        let is_idle = self.busy_with.is_none() && self.previewed.is_none();
+        let Some(mut client) = self.selected(cx, live).filter(|_| is_idle) else {
             return Vec::new();
         };
         if *id == Control::AddAnother {
@@ -220,7 +243,8 @@ impl Form<Live> for Connect {
                 }
             }
         }
-        vec![Effect::Ask(ClusterDialog::Connect { needs_key: needs_key(cx, &client), client })]
+        self.previewed = Some(client.clone());
+        vec![Effect::Job(ClusterJob::PreviewConnection(client))]
     }
 }
 
@@ -302,7 +326,7 @@ impl Page<Live> for Connect {
             }
             (Command::Back, None) => vec![Effect::Open(Destination::Page(PageId::Cluster))],
             (Command::TypeCommand, _) => {
-                self.commands().map_or_else(Vec::new, |(_, line)| cx.copy(&line))
+                self.commands().map_or_else(Vec::new, |(_, line)| vec![Effect::Copy(line)])
             }
             (Command::Add, None) => {
                 let edit = self.offer(cx, live).map(|offer| offer.edit);

@@ -70,7 +70,16 @@ fn draw_lines_to_leader(cluster: &ClusterState, labels: &[Rect], theme: &Theme, 
 
 fn draw_broken_paths(cluster: &ClusterState, labels: &[Rect], theme: &Theme, buf: &mut Buffer) {
     let mut middles = Vec::new();
+    // Without a quorum, the paths to the members that are down would cover the whole ring.
+    let is_noise = |index: usize| {
+        let state = cluster.members.get(index).map(|member| member.state);
+        cluster.health == ClusterHealth::NoQuorum
+            && matches!(state, Some(MemberState::Down | MemberState::NoAnswer))
+    };
     for &(from, to) in &cluster.broken_paths {
+        if is_noise(from) || is_noise(to) {
+            continue;
+        }
         middles.extend(draw_line(from.min(to), from.max(to), labels, theme.bad, buf));
     }
 

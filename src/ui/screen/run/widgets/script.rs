@@ -1,9 +1,11 @@
-//! The script overlay (`x`): the exact commands for the selected node.
+//! The script overlay (`x`): what a user would type on the selected node, and the exact scripts.
 
 use ratatui::text::{Line, Span};
 
 use crate::{
+    cluster::MemberName,
     event::{Step, TaskPlan, state::TaskState},
+    logic::script::task_name,
     ui::screen::{
         frame::{Context, PageId},
         kit::{Panel, RowWriter, Theme, text},
@@ -18,7 +20,9 @@ pub(crate) fn draw(cx: &Context, step: Option<Step>, theme: &Theme, mut writer: 
     let mut writer = panel.fill(theme, &mut writer, 0);
 
     if cx.page == PageId::Review && !cx.run.setup_scripts.is_empty() {
+        let commands = cx.run.setup_commands.get(&node.plan.name).map_or(&[][..], Vec::as_slice);
         cx.scroll.draw(&mut writer, |writer| {
+            write_commands(commands, theme, writer);
             for (_, task) in cx.run.setup_scripts.iter().filter(|(on, _)| *on == node.plan.name) {
                 write_scripts(task, theme, writer);
             }
@@ -29,20 +33,53 @@ pub(crate) fn draw(cx: &Context, step: Option<Step>, theme: &Theme, mut writer: 
     let is_shown =
         |task: &&TaskState| step.is_none_or(|step| cx.run.is_planned(&node.plan.name, step, task));
     let tasks: Vec<_> = node.tasks.iter().filter(is_shown).collect();
+    let commands: Vec<_> =
+        tasks.iter().filter_map(|task| typed_command(cx, &node.plan.name, &task.plan)).collect();
 
     if cx.page == PageId::Run
         && let Some(current) = cx.run.activities.of(&node.plan.name)
     {
         let earlier = tasks.iter().copied().take_while(|task| task.plan.id != current.task);
         let width = writer.width();
-        cx.scroll.open_at(|| writer.measure(width, |writer| write_tasks(earlier, theme, writer)));
+        cx.scroll.open_at(|| {
+            writer.measure(width, |writer| {
+                write_commands(&commands, theme, writer);
+                write_tasks(earlier, theme, writer);
+            })
+        });
     }
 
-    cx.scroll.draw(&mut writer, |writer| write_tasks(tasks.iter().copied(), theme, writer));
+    cx.scroll.draw(&mut writer, |writer| {
+        write_commands(&commands, theme, writer);
+        write_tasks(tasks.iter().copied(), theme, writer);
+    });
     if tasks.is_empty() {
         writer.line("No commands yet.");
     }
     writer.overflow_hint(theme.more("PgDn"));
+}
+
+/// The command of the checklist, or else the one that the progress page shows.
+fn typed_command(cx: &Context, node: &MemberName, task: &TaskPlan) -> Option<String> {
+    let checklist = cx.run.guidance.checklist(node, task.id.step);
+    match checklist.and_then(|checklist| checklist.command(&task.id.name)) {
+        Some(command) => Some(command.to_owned()),
+        None if task_name::is_extra(&task.id.name) => None,
+        None => cx.run.activities.command(node, task),
+    }
+}
+
+fn write_commands(commands: &[String], theme: &Theme, writer: &mut RowWriter<'_>) {
+    if commands.is_empty() {
+        return;
+    }
+    let available = writer.width().saturating_sub(2);
+    writer.line(Span::styled("By hand, you would type", theme.strong));
+    for line in commands.iter().flat_map(|command| text::wrap_code(command, available)) {
+        writer.line(Span::styled(format!("  {line}"), theme.busy));
+    }
+    writer.blank();
+    writer.line(theme.muted("quorate runs these scripts, which check before they change:"));
 }
 
 fn write_tasks<'a>(

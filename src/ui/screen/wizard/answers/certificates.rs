@@ -1,7 +1,8 @@
 //! State of the wizard's Certificates page, which reads a folder of certificates, sorts the files
 //! by content, and checks each certificate against every requirement. Without a folder, quorate
-//! offers those that the nodes have, or creates new ones.
+//! offers those in the current folder or on the nodes, or creates new ones.
 
+pub mod here;
 pub mod on_nodes;
 
 use std::path::PathBuf;
@@ -13,7 +14,7 @@ use crate::{
         certificates::sorting::{FolderContents, FolderRequest},
         new_cluster::Source,
     },
-    cluster::TlsPaths,
+    cluster::{Address, TlsPaths},
     pki::{Check, Need, Verdict, sort::Column},
     ui::screen::{
         frame::{Context, JobError},
@@ -52,6 +53,8 @@ pub enum Origin {
     Files,
     CompanyCa,
     Nodes,
+    /// The folder in which quorate was started.
+    Here,
 }
 
 /// What the page shows.
@@ -64,6 +67,8 @@ pub enum View {
     Folder,
     /// The certificates that are on the nodes.
     Found,
+    /// The certificates that are in the current folder.
+    Here,
 }
 
 #[derive(Clone, Debug)]
@@ -76,6 +81,7 @@ pub struct State {
     /// Where the signing requests were saved.
     pub requests: Option<PathBuf>,
     pub on_nodes: on_nodes::State,
+    pub here: here::Look,
 }
 
 impl Default for State {
@@ -87,6 +93,7 @@ impl Default for State {
             folder: Folder::default(),
             requests: None,
             on_nodes: on_nodes::State::default(),
+            here: here::Look::default(),
         }
     }
 }
@@ -95,11 +102,27 @@ impl State {
     /// The folder as typed; empty if the user has chosen other certificates since.
     pub fn chosen_folder(&self) -> &str {
         let is_chosen = match self.origin {
-            Some(Origin::Files | Origin::CompanyCa) => true,
+            Some(Origin::Files | Origin::CompanyCa | Origin::Here) => true,
             Some(Origin::Nodes) => self.on_nodes.named.is_some(),
             Some(Origin::NewCa) | None => false,
         };
         if is_chosen { self.folder_field.text() } else { "" }
+    }
+
+    /// The view with the best of what has been found.
+    pub(crate) fn first_view(&self) -> View {
+        if self.here.fits() {
+            View::Here
+        } else if self.on_nodes.has_found_any {
+            View::Found
+        } else {
+            View::Origins
+        }
+    }
+
+    /// Whether the current folder or the nodes may still turn out to have certificates.
+    pub(crate) fn is_searching(&self) -> bool {
+        self.here.is_running() || self.on_nodes.is_searching()
     }
 
     pub(crate) fn restore_folder(&mut self, folder: &str) {
@@ -135,6 +158,27 @@ pub fn count_problems(contents: &FolderContents) -> (usize, usize) {
     (total(Verdict::Wrong), total(Verdict::Look))
 }
 
+/// The address of a member that the certificates on the page leave out, although they fit another.
+pub(crate) fn uncertified_address(answers: &Answers) -> Option<Address> {
+    let state = &answers.certificates;
+    let verdicts = |contents: &FolderContents| -> Vec<_> {
+        let verdict = |column: &Column| column.cell(Check::Address).map(|cell| cell.verdict);
+        contents.columns.iter().map(verdict).collect()
+    };
+    let verdicts = match state.view {
+        View::Folder => verdicts(folder_contents(answers)?),
+        View::Origins | View::Here => verdicts(state.here.contents()?),
+        View::Found => {
+            state.on_nodes.offer()?.pairs.iter().map(|pair| pair.verdict(Check::Address)).collect()
+        }
+    };
+
+    let fits = |verdict: &Option<Verdict>| verdict.is_some_and(|verdict| verdict != Verdict::Wrong);
+    let index = verdicts.iter().position(|verdict| !fits(verdict))?;
+    let (_, address) = answers.nodes.valid_members().into_iter().nth(index)?;
+    verdicts.iter().any(fits).then_some(address)
+}
+
 /// Whether every member's certificate has `localhost` and 127.0.0.1, as generated ones do.
 pub fn have_loopback_names(answers: &Answers) -> bool {
     if let Some(offer) = answers.certificates.on_nodes.accepted() {
@@ -149,6 +193,11 @@ pub fn have_loopback_names(answers: &Answers) -> bool {
         Folder::Read(_, contents) => contents.columns.iter().all(has_them),
         Folder::Reading(_) | Folder::Failed(..) => false,
     }
+}
+
+/// Whether the user has chosen existing certificates, and not a new CA.
+pub(crate) fn are_own(answers: &Answers) -> bool {
+    source(answers) != Ok(Source::Generated)
 }
 
 /// Where the cluster's certificates come from.
@@ -188,13 +237,15 @@ pub fn paths(source: &Source) -> TlsPaths {
     }
 }
 
-/// Called when the page opens: reads the folder or looks on the nodes, unless that was done for the
-/// same members.
+/// Called when the page opens: reads the named folder, or else looks in the current one and on the
+/// nodes, unless that was done for the same members.
 pub(crate) fn on_open(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
     if answers.certificates.view == View::Folder {
         read_if_changed(cx, answers)
     } else {
-        on_nodes::refresh(cx, answers)
+        let mut effects = here::refresh(cx, answers);
+        effects.extend(on_nodes::refresh(cx, answers));
+        effects
     }
 }
 
@@ -227,11 +278,11 @@ pub(crate) fn read(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
 }
 
 pub(crate) fn folder_request(answers: &Answers) -> Option<FolderRequest> {
-    let folder = answers.certificates.folder_field.text().to_owned();
-    if folder.is_empty() {
-        return None;
-    }
+    let folder = answers.certificates.folder_field.text();
+    (!folder.is_empty()).then(|| request_for(answers, folder))
+}
 
+fn request_for(answers: &Answers, folder: &str) -> FolderRequest {
     let members = answers.nodes.members().unwrap_or_default();
     let needs = members.into_iter().map(|(name, address)| {
         let clock_ahead_s = match answers.nodes.logins.get(&address) {
@@ -241,7 +292,7 @@ pub(crate) fn folder_request(answers: &Answers) -> Option<FolderRequest> {
         (Need::member(name, address.ip()), clock_ahead_s)
     });
     let cluster_dir = answers.etcd.folder().to_owned();
-    Some(FolderRequest { folder, cluster_dir, needs: needs.collect() })
+    FolderRequest { folder: folder.to_owned(), cluster_dir, needs: needs.collect() }
 }
 
 /// Takes the result of reading a folder, unless a newer request has replaced it. If this computer

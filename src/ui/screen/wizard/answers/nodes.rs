@@ -5,12 +5,12 @@ mod edit;
 pub(crate) mod login;
 mod names;
 mod row;
+pub(crate) mod silent;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 
-use self::row::Lookup;
 pub(crate) use self::{
     edit::address_list,
     login::{on_route_resolved, retry_logins, start_logins},
@@ -20,6 +20,7 @@ pub use self::{
     login::{LoginResult, LoginStage, SshRoute},
     row::{Row, RowId, SavedRow},
 };
+use self::{row::Lookup, silent::Silence};
 use crate::{
     cluster::{
         Address, MemberName,
@@ -47,6 +48,7 @@ pub struct State {
     pub(crate) is_waiting: bool,
     /// A row has changed while its login was running.
     has_outdated_login: bool,
+    silence: Silence,
 }
 
 impl Default for State {
@@ -58,6 +60,7 @@ impl Default for State {
             notes: Vec::new(),
             is_waiting: false,
             has_outdated_login: false,
+            silence: Silence::default(),
         }
     }
 }
@@ -80,7 +83,7 @@ impl State {
         self.rows.iter_mut().find(|row| row.id == id)
     }
 
-    fn row_at(&self, address: Address) -> Option<&Row> {
+    pub(crate) fn row_at(&self, address: Address) -> Option<&Row> {
         self.rows.iter().find(|row| row.address() == Some(address))
     }
 

@@ -4,14 +4,19 @@ mod actions;
 mod checks;
 mod folder;
 mod found;
+mod here;
 mod origins;
 
 use ratatui::buffer::Buffer;
 
 use crate::{
+    app::certificates::sorting::{FolderContents, FolderRequest},
     runtime::fetch::search::{SearchRequest, SearchResult},
     ui::screen::{
-        frame::{Context, Controls, Exit, Focus, Form, FormView, Overlay, Page, Question, sidebar},
+        frame::{
+            Context, Controls, Destination, Exit, Focus, Form, FormView, Overlay, Page, Question,
+            sidebar,
+        },
         kit::{Command, Field, KeyHint, Parts, RowWriter, Theme},
         wizard::{
             Answers, Effect,
@@ -34,6 +39,8 @@ pub(crate) enum Item {
     Details,
     Request,
     Reload,
+    /// Back to the line of a machine whose address is in no certificate.
+    CorrectAddress,
 }
 
 impl Certificates {
@@ -46,6 +53,18 @@ impl Certificates {
     ) -> Vec<Effect> {
         self.follow_view(cx, answers, |cx, answers| {
             on_nodes::on_searched(cx, answers, request, result)
+        })
+    }
+
+    pub(crate) fn on_current_folder_read(
+        &self,
+        cx: &mut Context,
+        answers: &mut Answers,
+        request: Box<FolderRequest>,
+        contents: Option<Box<FolderContents>>,
+    ) -> Vec<Effect> {
+        self.follow_view(cx, answers, |cx, answers| {
+            certificates::here::on_read(cx, answers, request, contents)
         })
     }
 
@@ -71,11 +90,18 @@ impl Form<Answers> for Certificates {
 
     fn controls(&self, _: &Context, answers: &Answers) -> Controls<Item> {
         let state = &answers.certificates;
-        let controls = match state.view {
+        let mut controls = match state.view {
             View::Origins => origins::controls(state),
             View::Folder => folder::controls(),
             View::Found => found::controls(state),
+            View::Here => here::controls(state),
         };
+        if certificates::uncertified_address(answers).is_some() {
+            controls = controls.button(Item::CorrectAddress, "Fix address");
+        }
+        if state.view == View::Folder {
+            controls = controls.help();
+        }
         controls.back().stepwise()
     }
 
@@ -135,6 +161,9 @@ impl Form<Answers> for Certificates {
                 self.focus.reset();
                 certificates::read(cx, answers)
             }
+            Item::CorrectAddress => {
+                vec![Effect::Open(Destination::Machine(certificates::uncertified_address(answers)))]
+            }
             Item::Details => {
                 cx.open_overlay(Overlay::Why);
                 Vec::new()
@@ -150,6 +179,7 @@ impl Page<Answers> for Certificates {
             View::Origins => origins::question(answers),
             View::Folder => Question::new("Which folder has the certificates?"),
             View::Found => found::question(&state.on_nodes),
+            View::Here => here::question(state),
         })
     }
 
@@ -161,6 +191,7 @@ impl Page<Answers> for Certificates {
             }
             View::Folder => return folder::key_hints(answers, self.focused(cx, answers)),
             View::Found => found::key_hints(&state.on_nodes, self.focused(cx, answers)),
+            View::Here => here::key_hints(self.focused(cx, answers)),
         };
         key_hints.extend([
             KeyHint::new(&[Command::Why], "why"),
@@ -173,6 +204,10 @@ impl Page<Answers> for Certificates {
     fn status_line(&self, cx: &Context, answers: &Answers) -> String {
         let state = &answers.certificates;
         match state.view {
+            _ if self.focused(cx, answers) == Some(Item::CorrectAddress) => {
+                "Opens the line of the machine that no certificate is for.".to_owned()
+            }
+            View::Here => here::status_line(self.focused(cx, answers)).to_owned(),
             View::Origins => origins::status_line(state).to_owned(),
             View::Folder => folder::status_line(answers, self.focused(cx, answers)),
             View::Found => found::status_line(&state.on_nodes, self.focused(cx, answers)),
@@ -210,6 +245,7 @@ impl Page<Answers> for Certificates {
             View::Origins => form.list_panel(&mut writer, "Certificates"),
             View::Folder => folder::draw(&form, cx, answers, theme, &mut writer),
             View::Found => found::draw(&answers.certificates.on_nodes, theme, &mut writer),
+            View::Here => here::draw(cx, &answers.certificates, theme, &mut writer),
         }
     }
 
@@ -220,6 +256,7 @@ impl Page<Answers> for Certificates {
             (_, Some(Item::Origin(origin))) => origin,
             (View::Origins, _) => origins::selected(state),
             (View::Found, _) => Origin::Nodes,
+            (View::Here, _) => Origin::Here,
         };
         let paragraphs: Vec<_> = origins::explain(origin).lines().map(str::to_owned).collect();
         sidebar::paragraphs(writer, &paragraphs);

@@ -10,11 +10,13 @@ use crate::{
     event::words::number,
     logic::machine_list::{self, MachineList, Part},
     ui::screen::{
-        frame::{Context, Controls, Destination, Exit, Focus, Form, Page, Question, sidebar},
+        frame::{
+            Context, Controls, Destination, Exit, Focus, Form, Page, PageId, Question, sidebar,
+        },
         kit::{Command, Field, KeyHint, Parts, RowWriter, Theme},
         wizard::{
             Answers, Effect, WizardDialog,
-            answers::nodes::{self, Row, RowId},
+            answers::nodes::{self, Row, RowId, silent},
             dialogs::MAX_LISTS,
         },
     },
@@ -53,6 +55,21 @@ impl Nodes {
         let mut effects = self.on_select(cx, answers, &id);
         effects.extend(nodes::start_logins(answers));
         effects
+    }
+
+    /// Opens this page at the line of the machine with this address.
+    pub(crate) fn open_at(
+        &mut self,
+        cx: &mut Context,
+        answers: &Answers,
+        address: Option<Address>,
+    ) {
+        cx.page = PageId::NODES;
+        self.has_typed = false;
+        match address.and_then(|address| answers.nodes.row_at(address)) {
+            Some(row) => self.focus.set(Id::Field(row.id, Part::Line)),
+            None => self.focus.reset(),
+        }
     }
 
     /// Adds a pasted list below the other rows.
@@ -264,11 +281,12 @@ impl Page<Answers> for Nodes {
             _ if total == 0 => "For example: db1.example.org, admin@192.0.2.12:2222, or db[1-3].",
             Some((row, _)) if row.id != state.last_row() => line_hint(answers, row),
             _ if state.first_problem().is_some() => "Correct the marked line to continue.",
+            _ if !silent::retried(answers).is_empty() => return describe_retries(answers),
             Some(_) if total == 1 => "Enter on the empty line continues with this one.",
             Some(_) => {
                 return format!("Enter on the empty line continues with these {}.", number(total));
             }
-            None => "A machine that does not answer yet is checked again before the setup.",
+            None => "Nothing is changed on the machines before you confirm a plan.",
         };
         hint.to_owned()
     }
@@ -329,6 +347,16 @@ impl Page<Answers> for Nodes {
             None => false,
         };
         (!is_for_field).then(|| self.add_list(cx, answers, list))
+    }
+}
+
+fn describe_retries(answers: &Answers) -> String {
+    match silent::retried(answers)[..] {
+        [one] => format!(
+            "quorate keeps trying {}. Switch it on, or correct it.",
+            answers.nodes.label(one)
+        ),
+        _ => "quorate keeps trying the machines that do not answer.".to_owned(),
     }
 }
 

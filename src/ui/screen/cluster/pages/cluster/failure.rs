@@ -43,6 +43,8 @@ pub enum FailureAction {
     Commands,
     /// Retry the failed nodes.
     Retry,
+    /// Return to the wizard's list of machines.
+    CorrectNodes,
     /// Use the nth remedy offered by another node, and retry the failed one.
     Remedy(usize),
     /// Open a shell on the node.
@@ -99,6 +101,9 @@ impl FailurePanel {
         if is_running || cx.capabilities.rerun {
             actions.push(FailureAction::Retry);
         }
+        if cx.is_from_wizard() && can_go_back(cx) {
+            actions.push(FailureAction::CorrectNodes);
+        }
         actions.extend(later.iter().map(action));
 
         if !cx.engine_exited && !cx.run.over {
@@ -153,6 +158,7 @@ impl FailurePanel {
                 show_commands(self.problem(cx).and_then(|problem| problem.manual_repair))
             }
             FailureAction::Retry => retry(cx),
+            FailureAction::CorrectNodes => vec![Effect::Exit(Exit::BackToNodes)],
             FailureAction::Remedy(index) => self.remedy(cx, index),
             FailureAction::Shell => {
                 self.select_node(cx);
@@ -235,6 +241,7 @@ impl FailurePanel {
             Some(FailureAction::Fix(kind)) => fixes::enter_label(*kind),
             Some(FailureAction::Commands) => "commands",
             Some(FailureAction::Retry) => "try again",
+            Some(FailureAction::CorrectNodes) => "correct",
             Some(FailureAction::Remedy(index)) => match self.remedies(cx).get(*index) {
                 Some(Remedy::File { .. }) => "show it",
                 _ => "copy them",

@@ -33,16 +33,23 @@ pub(super) fn is_first(cx: &Context) -> bool {
         && !cx.run.nodes.iter().any(NodeState::failed)
 }
 
+/// The members' names, and whether the headline has them. Otherwise, the panel does.
+fn members(cx: &Context) -> (String, bool) {
+    let names: Vec<_> = cx.run.nodes.iter().map(|node| &node.plan.name).collect();
+    let members = list(&names);
+    let fits = names.len() == 1 || text::width(&members) <= MAX_NAMES_WIDTH;
+    (members, fits && work_so_far(cx).is_none())
+}
+
 pub(super) fn headline(cx: &Context) -> String {
     if work_so_far(cx).is_some() {
         return "Ready to continue your lab. Finished steps are not repeated.".to_owned();
     }
 
-    let names: Vec<_> = cx.run.nodes.iter().map(|node| &node.plan.name).collect();
-    let mut machines = list(&names);
-    if names.len() > 1 && text::width(&machines) > MAX_NAMES_WIDTH {
-        machines = format!("{} machines", number(names.len()));
-    }
+    let machines = match members(cx) {
+        (names, true) => names,
+        (_, false) => format!("{} machines", number(cx.run.nodes.len())),
+    };
     match steps::version(cx) {
         Some(version) => format!("Ready to set up etcd {version} on {machines}."),
         None => format!("Ready to set up etcd on {machines}."),
@@ -85,7 +92,11 @@ fn step_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     };
     let preflight = theme.muted(format!(" {:LABEL_WIDTH$}{ready}", "Preflight"));
 
-    let mut lines = vec![Line::from(vec![theme.ok(), preflight])];
+    let mut lines = Vec::new();
+    if let (names, false) = members(cx) {
+        lines.extend(text::wrap(&names, width, "", "").into_iter().map(Line::from));
+    }
+    lines.push(Line::from(vec![theme.ok(), preflight]));
     for (label, summary) in steps::changes(cx) {
         let rows = text::wrap(&summary, width.saturating_sub(LABEL_WIDTH + 2), "", "");
         for (index, row) in rows.into_iter().enumerate() {

@@ -137,7 +137,8 @@ impl Cells<'_> {
             },
             _ if self.is_unchanged(node) => self.done(&["unchanged"], ""),
             Step::Certificates => {
-                let files = changed.iter().filter(|name| **name != task_name::DIRECTORY).count();
+                let files =
+                    changed.iter().filter(|name| task_name::TLS_FILES.contains(name)).count();
                 self.done(&[&count_or_empty(files, "file")], "in /etc/etcd")
             }
             Step::Configure if changed.contains(&task_name::SETTINGS) => {

@@ -12,7 +12,10 @@ use crate::{
         frame::Context,
         wizard::{
             Answers, Effect,
-            answers::{etcd::version, nodes::LoginResult},
+            answers::{
+                etcd::version,
+                nodes::{LoginResult, silent},
+            },
         },
     },
 };
@@ -31,6 +34,7 @@ pub(crate) fn on_login_result(
     }
 
     answers.nodes.logins.insert(address, login);
+    silent::on_login_result(cx, answers, address);
     version::avoid_package(cx, answers);
 
     let is_refused =
@@ -61,6 +65,7 @@ pub(crate) fn on_host_key(answers: &mut Answers, presented: &PresentedHostKey) -
     key.presented.user = presented.user.clone().or(key.presented.user.take());
 
     keys::match_pasted_keys(answers);
+    silent::on_host_key(answers);
     effects
 }
 

@@ -8,10 +8,7 @@ use super::keys::HostKeyState;
 use crate::{
     cluster::Address,
     runtime::ssh::prompt::PresentedHostKey,
-    ui::screen::wizard::{
-        Answers,
-        answers::nodes::{LoginResult, LoginStage},
-    },
+    ui::screen::wizard::{Answers, answers::nodes::LoginResult},
 };
 
 #[derive(Clone, Debug)]
@@ -52,7 +49,7 @@ impl Row<'_> {
     /// Whether the machine has answered, but the login has failed.
     pub(crate) fn is_refused(&self) -> bool {
         let Some(LoginResult::Failed { stage, .. }) = self.login else { return false };
-        *stage != LoginStage::Connect || self.key.is_some()
+        !stage.is_before_host_key() || self.key.is_some()
     }
 }
 

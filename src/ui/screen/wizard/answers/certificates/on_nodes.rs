@@ -217,14 +217,24 @@ fn finish(cx: &Context, answers: &mut Answers, result: SearchResult) -> Vec<Effe
         if state.view == View::Found {
             state.view = if is_named { View::Folder } else { View::Origins };
         }
-    } else if is_named || state.origin.is_none() {
+    } else if is_named || (state.origin.is_none() && state.view != View::Here) {
         // A user who has begun to choose keeps the list, which gets one more entry.
         state.view = View::Found;
     }
 
-    let continues =
-        std::mem::take(&mut state.on_nodes.continues_if_empty) && result.offers.is_empty();
     state.on_nodes.search = Search::Done(result);
+    continue_if_none(cx, answers)
+}
+
+/// Carries out an early Enter on the new CA, once it is certain that there are no certificates.
+pub(super) fn continue_if_none(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
+    let state = &mut answers.certificates;
+    let has_any = !state.on_nodes.offers().is_empty() || state.here.contents().is_some();
+    if state.is_searching() && !has_any {
+        return Vec::new();
+    }
+
+    let continues = std::mem::take(&mut state.on_nodes.continues_if_empty) && !has_any;
     if continues && cx.page == PageId::CERTIFICATES {
         vec![Effect::Open(Destination::Next)]
     } else {

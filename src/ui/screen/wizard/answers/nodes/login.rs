@@ -26,6 +26,7 @@ pub struct SshRoute {
     pub address: Option<Address>,
     /// Jump hosts.
     pub via: Vec<String>,
+    pub has_proxy_command: bool,
     /// The name or address that ssh finally connects to.
     pub target: Option<String>,
 }
@@ -59,8 +60,10 @@ pub enum LoginResult {
 /// What can stop a login on its way to root, in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LoginStage {
-    /// Nothing answers, or it is not an SSH server.
+    /// Nothing answers, or the connection breaks.
     Connect,
+    /// The connection fails for a reason that waiting does not change, such as a wrong SSH option.
+    Unusable,
     /// The host key is not known yet.
     NewKey,
     /// The host key differs from the known one.
@@ -69,6 +72,12 @@ pub enum LoginStage {
     Login,
     /// Logged in, but cannot become root.
     Root,
+}
+
+impl LoginStage {
+    pub(crate) fn is_before_host_key(self) -> bool {
+        self < Self::NewKey
+    }
 }
 
 /// The cluster so far: the valid rows, and the answers from the other pages.
@@ -94,6 +103,7 @@ impl State {
     }
 
     fn forget_running(&mut self) {
+        self.silence.forget_retries();
         self.logins.retain(|_, login| *login != LoginResult::Pending);
         for row in self.rows.iter_mut().filter(|row| matches!(row.lookup, Lookup::Running)) {
             row.lookup = Lookup::NotStarted;
@@ -103,7 +113,7 @@ impl State {
     /// Why the row's machine does not answer, as a lower-case clause.
     pub(crate) fn connect_error(&self, row: &Row) -> Option<&str> {
         match self.logins.get(&row.address()?)? {
-            LoginResult::Failed { stage: LoginStage::Connect, reason } => Some(reason),
+            LoginResult::Failed { stage, reason } if stage.is_before_host_key() => Some(reason),
             _ => None,
         }
     }
@@ -125,40 +135,43 @@ pub(crate) fn retry_logins(answers: &mut Answers) -> Vec<Effect> {
     start_logins(answers)
 }
 
+/// `None` for a row that is blank, or has a mistake.
+pub(super) fn request_for(answers: &Answers, row: &Row) -> Option<LoginRequest> {
+    let machine = row.machine().filter(|_| answers.nodes.problem(row).is_none())?;
+    Some(LoginRequest {
+        name: answers.nodes.names().remove(&row.id)?,
+        machine: Box::new(machine.clone()),
+        address: row.address(),
+        cluster: Box::new(draft_cluster(answers)?),
+    })
+}
+
 /// Looks up and tries every valid row that has not been tried yet.
 pub(crate) fn start_logins(answers: &mut Answers) -> Vec<Effect> {
-    let Some(cluster) = draft_cluster(answers) else { return Vec::new() };
-    let nodes = &mut answers.nodes;
     let mut effects = Vec::new();
 
     // The timeout of a mistyped port must not replace the result for the corrected one.
-    if std::mem::take(&mut nodes.has_outdated_login) {
+    if std::mem::take(&mut answers.nodes.has_outdated_login) {
         effects.push(Effect::CancelLogins);
-        nodes.forget_running();
+        answers.nodes.forget_running();
     }
 
-    let mut names = nodes.names();
-    for index in 0..nodes.rows.len() {
-        let row = &nodes.rows[index];
+    for index in 0..answers.nodes.rows.len() {
+        let row = &answers.nodes.rows[index];
         let address = row.address();
         let is_due = matches!(row.lookup, Lookup::NotStarted)
-            || address.is_some_and(|address| !nodes.logins.contains_key(&address));
-        let (Some(name), Some(machine)) = (names.remove(&row.id), row.machine()) else { continue };
-        if !is_due || nodes.problem(row).is_some() {
-            continue;
-        }
+            || address.is_some_and(|address| !answers.nodes.logins.contains_key(&address));
+        let Some(request) = is_due.then(|| request_for(answers, row)).flatten() else { continue };
+        effects.push(Effect::Job(WizardJob::TryLogin(request)));
 
-        let (machine, cluster) = (Box::new(machine.clone()), Box::new(cluster.clone()));
-        effects.push(Effect::Job(WizardJob::TryLogin(LoginRequest {
-            name,
-            machine,
-            address,
-            cluster,
-        })));
-        if row.route().is_none() {
+        let nodes = &mut answers.nodes;
+        if nodes.rows[index].route().is_none() {
             nodes.rows[index].lookup = Lookup::Running;
         }
-        nodes.logins.extend(address.map(|address| (address, LoginResult::Pending)));
+        if let Some(address) = address {
+            nodes.logins.insert(address, LoginResult::Pending);
+            nodes.silence.forget_retry(address);
+        }
     }
     effects
 }

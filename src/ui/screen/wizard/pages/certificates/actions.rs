@@ -10,7 +10,7 @@ use crate::{
         wizard::{
             Answers, Effect, WizardJob,
             answers::{
-                certificates::{self, Folder, Origin, View, folder_contents, on_nodes},
+                certificates::{self, Folder, Origin, View, folder_contents, here, on_nodes},
                 etcd,
             },
         },
@@ -34,17 +34,26 @@ pub(super) fn back(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
         View::Found if state.on_nodes.named.is_some() => choose(cx, answers, Origin::Files),
         View::Folder => {
             state.folder = Folder::Unset;
-            state.view = if state.on_nodes.has_found_any { View::Found } else { View::Origins };
-            on_nodes::start(cx, answers, None)
+            state.view = state.first_view();
+            state.on_nodes.turn_off();
+            certificates::on_open(cx, answers)
         }
-        View::Origins | View::Found => vec![Effect::Open(Destination::Previous)],
+        View::Found if state.here.fits() => {
+            state.view = View::Here;
+            Vec::new()
+        }
+        View::Origins | View::Found | View::Here => vec![Effect::Open(Destination::Previous)],
     }
 }
 
 pub(super) fn choose(cx: &mut Context, answers: &mut Answers, origin: Origin) -> Vec<Effect> {
     let state = &mut answers.certificates;
     // An early Enter must not create another CA for machines that have one.
-    if state.view == View::Origins && state.origin.is_none() && state.on_nodes.is_searching() {
+    if state.view == View::Origins
+        && state.origin.is_none()
+        && origin == Origin::NewCa
+        && state.is_searching()
+    {
         state.on_nodes.continues_if_empty = true;
         return Vec::new();
     }
@@ -55,6 +64,7 @@ pub(super) fn choose(cx: &mut Context, answers: &mut Answers, origin: Origin) ->
     match origin {
         Origin::NewCa => return vec![Effect::Open(Destination::Next)],
         Origin::Nodes => state.view = View::Found,
+        Origin::Here => state.view = View::Here,
         Origin::Files | Origin::CompanyCa => {
             state.view = View::Folder;
             // Enter keeps an earlier folder, and typing replaces it.
@@ -71,6 +81,7 @@ pub(super) fn proceed(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
     match state.view {
         View::Origins => choose(cx, answers, origins::selected(&answers.certificates)),
         View::Folder => use_folder(cx, answers),
+        View::Here => here::accept(answers),
         View::Found if state.on_nodes.is_searching() => Vec::new(),
         View::Found if state.on_nodes.offer().is_some_and(Offer::is_usable) => {
             state.origin = Some(Origin::Nodes);

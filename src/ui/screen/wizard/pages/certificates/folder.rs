@@ -21,13 +21,13 @@ pub(super) fn controls() -> Controls<Item> {
         .button(Item::Details, "Details")
         .button(Item::Reload, "Read again")
         .button(Item::Request, "Write a request")
-        .help()
 }
 
 pub(super) fn key_hints(answers: &Answers, focused: Option<Item>) -> Vec<KeyHint> {
     let is_read = folder_contents(answers).is_some();
     let enter = match focused {
         Some(Item::Details) => "details",
+        Some(Item::CorrectAddress) => "correct",
         Some(Item::Reload) => "read again",
         Some(Item::Request) => "write request",
         _ if is_read => "continue",

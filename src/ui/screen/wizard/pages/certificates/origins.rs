@@ -9,19 +9,27 @@ use crate::ui::screen::{
     },
 };
 
-const ENTRIES: [(Origin, &str, &str); 4] = [
+const ENTRIES: [(Origin, &str, &str); 5] = [
     (Origin::NewCa, "Create a new CA", "quorate issues them, for one year"),
     (Origin::Files, "Use my files", "a folder here, or on one of the machines"),
     (Origin::CompanyCa, "Ask my company's CA", "quorate writes the requests and the email"),
     (Origin::Nodes, "See what was found", "the certificates on the machines"),
+    (Origin::Here, "See this folder's", "the certificates where you started quorate"),
 ];
 
 fn is_listed(state: &State, origin: Origin) -> bool {
-    origin != Origin::Nodes || state.on_nodes.offer().is_some()
+    match origin {
+        Origin::Nodes => state.on_nodes.offer().is_some(),
+        Origin::Here => state.here.fits(),
+        Origin::NewCa | Origin::Files | Origin::CompanyCa => true,
+    }
 }
 
+/// Files for these machines in the current folder are most likely what the user means, even if they
+/// need converting, or have a fault.
 pub(super) fn selected(state: &State) -> Origin {
-    state.origin.filter(|origin| is_listed(state, *origin)).unwrap_or(Origin::NewCa)
+    let default = if state.here.contents().is_some() { Origin::Files } else { Origin::NewCa };
+    state.origin.filter(|origin| is_listed(state, *origin)).unwrap_or(default)
 }
 
 pub(super) fn controls(state: &State) -> Controls<Item> {
@@ -37,7 +45,10 @@ pub(super) fn controls(state: &State) -> Controls<Item> {
 
 pub(super) fn question(answers: &Answers) -> Question {
     let search = &answers.certificates.on_nodes;
-    let detail = if search.is_searching() {
+    let here = &answers.certificates.here;
+    let detail = if here.contents().is_some() && !here.fits() {
+        "This folder has some, but not yet as all members need them.".to_owned()
+    } else if search.is_searching() {
         "Looking for certificates on the machines.".to_owned()
     } else if let Some(offer) = search.offer() {
         format!("The machines have some in {}.", offer.folder)
@@ -58,6 +69,7 @@ pub(super) fn status_line(state: &State) -> &'static str {
             "Enter saves a key and a signing request for each member. Nothing is sent."
         }
         Origin::Nodes => "No private key leaves a machine until you agree.",
+        Origin::Here => "quorate has checked them for every member.",
     }
 }
 
@@ -72,6 +84,11 @@ pub(super) fn explain(origin: Origin) -> &'static str {
         Origin::Files => {
             "The folder can have chains, bundles or .p12 files, under any names. quorate finds out \
              what each file is, and whether etcd would accept it."
+        }
+        Origin::Here => {
+            "quorate has looked in the folder in which you started it, and in no folder below. It \
+             has checked the files for each member, as etcd will.\n\n\
+             The cluster file names them where they are, so keep them there."
         }
         Origin::CompanyCa => {
             "A member uses its certificate both as a server and as a client. Company templates for \

@@ -222,7 +222,7 @@ impl Table<'_> {
                 [theme.ok(), system.unwrap_or_else(|| "logged in".to_owned()).into()]
             }
             Some(LoginResult::Failed { stage, .. }) => match stage {
-                LoginStage::Connect => wrong("cannot connect"),
+                LoginStage::Connect | LoginStage::Unusable => wrong("cannot connect"),
                 LoginStage::NewKey => open("answers; new host key"),
                 LoginStage::ChangedKey => wrong("changed host key"),
                 LoginStage::Login => open("answers; needs login"),

@@ -259,6 +259,10 @@ pub(super) fn describe_action(
         FailureAction::Commands => entry("Show the commands", "to repair it by hand"),
         FailureAction::Retry if cx.was_stopped() => entry("Continue", "from where you stopped"),
         FailureAction::Retry => entry("Try again", "once you have fixed it"),
+        FailureAction::CorrectNodes if page.failed_node(cx).is_some() => {
+            entry("Correct the address", "or remove the machine")
+        }
+        FailureAction::CorrectNodes => entry("Change the machines", "correct or remove one"),
         FailureAction::Remedy(index) => {
             let remedy = page.remedies(cx).get(index);
             remedy.map(|remedy| entry(&remedy.title(), &remedy.cost())).unwrap_or_default()
