@@ -21,6 +21,8 @@ use crate::{
 pub const PREFIX: &str = "quorate/drill/";
 /// The timer restarts the member after this many seconds.
 pub const RESTART_AFTER_SECS: u64 = 60;
+/// On machines that may be broken, the timers are renewed this often while the drill lasts.
+pub const RENEWAL_INTERVAL: Duration = Duration::from_secs(RESTART_AFTER_SECS / 4);
 /// How many keys are read at once.
 pub const PAGE_SIZE: u64 = 1_000;
 
@@ -34,6 +36,11 @@ pub fn stop() -> Task {
         .include(include_str!("drill/stop.sh"));
     let title = "Stop etcd; a timer restarts it";
     Task::new(Step::Drill, task_name::STOP, title, Script::new(probe), change.build())
+}
+
+/// Sets a running timer back to its full time. A timer that has fired or was canceled stays off.
+pub fn renew_timer() -> Script {
+    Script::new("systemctl try-restart quorate-drill.timer\n").with_timeout(RENEWAL_INTERVAL)
 }
 
 /// Starts etcd and cancels the restart timer.

@@ -44,6 +44,7 @@ use crate::{
         script::Script,
         steps::install::tarball::RelayedArchive,
         survey::{Answer, readiness::Readiness},
+        training::drill,
     },
     runtime::ssh::{Call, Cancel, Host, HostError, ScriptOutput, Stream},
 };
@@ -193,6 +194,11 @@ impl Worker {
             Job::FindCopy { to, missing } => self.find_copy(to, missing),
             Job::Fetch { to, debs } => self.fetch(to, &debs),
             Job::Verify(check) => self.verify(&check),
+            Job::RenewDrillTimer => {
+                // The next job notices a lost connection.
+                let _ = self.run(&[&drill::renew_timer()], &mut |_, _, _| {});
+                Ok(JobResult::DrillTimerRenewed)
+            }
             Job::CollectEvidence { errors } => Ok(self.collect_evidence(&errors)),
         };
         result.unwrap_or_else(|error| self.report_host_error(error))

@@ -8,7 +8,7 @@ use quorate::{
     logic::{
         record::Record,
         run_view::{RunView, cluster::ClusterHealth},
-        training::drill::RESTART_AFTER_SECS,
+        training::drill::{RENEWAL_INTERVAL, RESTART_AFTER_SECS},
     },
 };
 use rustix::process::Signal;
@@ -27,6 +27,7 @@ use crate::{
 const STEP_TIMEOUT_FACTOR: u32 = 12;
 const ACTIVE: &str = "systemctl is-active etcd || :\n";
 const TIMER: &str = "systemctl is-active quorate-drill.timer || :\n";
+const TIMER_SET_AT: &str = "systemctl show -p ActiveEnterTimestampMonotonic quorate-drill.timer\n";
 
 /// Asserts that the drill has lost no write, and quits from the healthy cluster's page.
 fn leave_without_loss(session: &mut Session) {
@@ -173,9 +174,12 @@ pub(crate) fn killed_in_a_drill_the_timer_brings_the_member_back(lab: &Lab) {
     session.press("r");
     session.wait_longer("All five members are up.", STEP_TIMEOUT_FACTOR);
     first_stop(&mut session);
-    session.signal(Signal::KILL);
     let gone =
         NODES.iter().find(|node| lab.run_on(node, ACTIVE) != "active").expect("one is stopped");
+    let set_at = || lab.run_on(gone, TIMER_SET_AT);
+    let first = set_at();
+    wait_within(2 * RENEWAL_INTERVAL, "its timer is renewed", || set_at() != first);
+    session.signal(Signal::KILL);
     // etcd only begins to start when the timer fires.
     let limit = Duration::from_secs(RESTART_AFTER_SECS + 30);
     wait_within(limit, "its timer starts it", || lab.run_on(gone, ACTIVE) == "active");
@@ -231,7 +235,6 @@ pub(crate) fn a_third_stop_needs_confirmation_and_then_writes_fail(lab: &Lab) {
         Drilled::Pulse(pulse) if *ms > third + 500 && *ms < back => Some(pulse),
         _ => None,
     });
-    // On a slow computer, the first member's timer may restore the quorum earlier.
     let without = pulses.take_while(|pulse| (pulse.written, pulse.read) == (0, 0));
     let (tenths, plain) = without.fold((0, 0), |(n, plain), pulse| {
         assert_eq!(pulse.wrong, 0, "no quorum, no answer");

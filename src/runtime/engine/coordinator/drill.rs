@@ -36,6 +36,8 @@ pub(super) struct Drill {
     pulses: u64,
     in_flight: BTreeMap<MemberName, InFlight>,
     stopped: BTreeSet<MemberName>,
+    /// When the timers of the stopped members were last renewed.
+    renewed_at: Instant,
     /// Members to restart as soon as their stop completes.
     pending_restart: BTreeSet<MemberName>,
     /// Restarted members that have not caught up yet.
@@ -59,6 +61,11 @@ impl Drill {
     fn down_count(&self) -> usize {
         let stopping = self.in_flight.keys().filter(|node| !self.stopped.contains(node)).count();
         self.stopped.len() + stopping + usize::from(self.pending_stop.is_some())
+    }
+
+    /// The stopped members that are not being restarted.
+    fn idle_stopped(&self) -> Vec<MemberName> {
+        self.stopped.iter().filter(|node| !self.in_flight.contains_key(node)).cloned().collect()
     }
 
     fn can_stop(&self, node: &MemberName) -> bool {
@@ -151,6 +158,7 @@ impl Coordinator {
             pulses: 0,
             in_flight: BTreeMap::new(),
             stopped: BTreeSet::new(),
+            renewed_at: Instant::now(),
             pending_restart: BTreeSet::new(),
             lagging: BTreeSet::new(),
             last_restarted: node.clone(),
@@ -177,9 +185,7 @@ impl Coordinator {
         let stopping = drill.in_flight.iter().filter(|(_, job)| **job == InFlight::Stop);
         drill.pending_restart.extend(stopping.map(|(node, _)| node.clone()));
 
-        let is_idle = |node: &&MemberName| !drill.in_flight.contains_key(*node);
-        let nodes: Vec<_> = drill.stopped.iter().filter(is_idle).cloned().collect();
-        for node in nodes {
+        for node in drill.idle_stopped() {
             self.start_member(&node, 0);
         }
     }
@@ -205,6 +211,21 @@ impl Coordinator {
         }
     }
 
+    /// A student may take any time to read a result. On other machines, a member that is down is a
+    /// risk, so its timer runs out.
+    fn renew_timers(&mut self) {
+        let Some(drill) = &mut self.drill else { return };
+        if !self.config.policy.machines.may_break()
+            || drill.renewed_at.elapsed() < drill::RENEWAL_INTERVAL
+        {
+            return;
+        }
+        drill.renewed_at = Instant::now();
+        for node in drill.idle_stopped() {
+            self.send_drill(&node, Job::RenewDrillTimer);
+        }
+    }
+
     fn send_drill(&self, node: &MemberName, job: Job) {
         if let Some((worker, _)) = self.workers.get(node) {
             // Sending fails only if the worker died. The node's timer still restarts etcd.
@@ -214,6 +235,9 @@ impl Coordinator {
 
     /// Handles a job's result. Returns `false` if the job was not part of the drill.
     pub(super) fn handle_drill_result(&mut self, node: &MemberName, result: &JobResult) -> bool {
+        if matches!(result, JobResult::DrillTimerRenewed) {
+            return true;
+        }
         let Some(job) = self.drill.as_ref().and_then(|drill| drill.in_flight.get(node).copied())
         else {
             return false;
@@ -310,6 +334,7 @@ impl Coordinator {
                 {
                     self.send_stop(&node);
                 }
+                self.renew_timers();
             }
             Drilled::Member { node, up: true, .. } => {
                 let restarted_by_timer =

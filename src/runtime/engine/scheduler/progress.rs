@@ -406,6 +406,7 @@ impl RunProgress {
                 }
                 Vec::new()
             }
+            JobResult::DrillTimerRenewed => Vec::new(),
             JobResult::Written => {
                 self.write_check = WriteCheck::Read;
                 Vec::new()

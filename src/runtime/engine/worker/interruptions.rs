@@ -15,7 +15,9 @@ pub(super) struct Interruptions(BTreeMap<String, u32>);
 /// jobs that are not repeated.
 pub(super) fn describe(job: &Job) -> Option<String> {
     Some(match job {
-        Job::Survey { .. } | Job::Unlock | Job::CollectEvidence { .. } => return None,
+        Job::Survey { .. } | Job::Unlock | Job::CollectEvidence { .. } | Job::RenewDrillTimer => {
+            return None;
+        }
         Job::Lock => "locking the node".to_owned(),
         Job::Probe(tasks) => format!("checking the step {}", tasks.first()?.id.step.title()),
         Job::CheckManualStep(step, _) => format!("checking the step {}", step.title()),
