@@ -382,7 +382,9 @@ fn hidden_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let HiddenData { unit, dirs } = node.facts.queries.hidden_data.found()?;
     let dirs: Vec<_> =
         dirs.iter().filter(|dir| !Path::new(dir).starts_with(&node.cluster.data_dir)).collect();
-    let renames = dirs.iter().map(|dir| format!("mv -T --backup=numbered {0}/member {0}/member.old", quote(dir)));
+    let renames = dirs
+        .iter()
+        .map(|dir| format!("mv -T --backup=numbered {0}/member {0}/member.old", quote(dir)));
     let disable = unit.iter().map(|unit| format!("systemctl disable {}", quote(unit)));
     let command = renames.chain(disable).collect::<Vec<_>>().join(" && ");
     if dirs.is_empty() {

@@ -9,6 +9,8 @@ use itertools::Itertools;
 const MISTAKE: &str = "[mistake]";
 /// On a line of its own: the mistake follows from wrong settings.
 const SYMPTOM: &str = "[symptom]";
+/// On a line of its own: following the handout to the letter causes this mistake.
+const HANDOUT: &str = "[handout]";
 /// Precedes a command to show instead of the task's usual one, which would no longer work.
 const COMMAND: &str = "[command] ";
 /// Precedes a warning about a solution that works, but is bad practice.
@@ -59,7 +61,9 @@ impl<'a> Feedback<'a> {
     /// The output without the tagged lines.
     pub fn lines(self) -> impl Iterator<Item = &'a str> {
         let is_tagged = |line: &str| {
-            [MISTAKE, SYMPTOM, COMMAND, RISK, NOTE, LINE].iter().any(|t| line.starts_with(t))
+            [MISTAKE, SYMPTOM, HANDOUT, COMMAND, RISK, NOTE, LINE]
+                .iter()
+                .any(|t| line.starts_with(t))
         };
         self.0.iter().map(String::as_str).filter(move |line| !is_tagged(line))
     }
@@ -87,6 +91,10 @@ impl<'a> Feedback<'a> {
 
     pub fn is_symptom(self) -> bool {
         self.0.iter().any(|line| line == SYMPTOM)
+    }
+
+    pub fn is_in_handout(self) -> bool {
+        self.0.iter().any(|line| line == HANDOUT)
     }
 
     /// Where the file sets `key`.

@@ -90,7 +90,9 @@ pub fn probed_mistakes(
     let reasons = feedback.mistakes().into_iter().enumerate();
     let mut mistakes: Vec<Mistake> = Vec::new();
     for (index, reason) in reasons.filter(|(_, reason)| !earlier.contains(reason)) {
-        let is_in_handout = is_about_package || settings.get(index).is_some_and(is_copied);
+        let is_in_handout = is_about_package
+            || feedback.is_in_handout()
+            || settings.get(index).is_some_and(is_copied);
         if let Some(first) = mistakes.iter_mut().find(|first| first.is_in_handout == is_in_handout)
         {
             first.other_reasons.push(reason);

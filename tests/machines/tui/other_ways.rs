@@ -64,7 +64,7 @@ const SETUP: [(&str, [&[Attempt<'static>]; 2]); 3] = [
                 ("chgrp -R etcd /etc/etcd; chmod 640 /etc/etcd/*", "etcd.default has __IP__"),
                 (
                     "sed -i 's/__NAME__/icc-etcd-1/; s/__IP__/10.9.8.7/; s/__STATE__/new/' etcd.default",
-                    "  nano /root/etcd.default",
+                    "  nano etcd.default",
                 ),
                 ("cp etcd.default /etc/default/etcd", "  nano /etc/default/etcd"),
                 ("", "should be  https://@1:2380"),

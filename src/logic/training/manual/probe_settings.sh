@@ -1,7 +1,8 @@
 refuse_directory "$target"
+typed=$file
 case $file in
   "$target") ;;
-  "$starter") sudo= ;;
+  "$starter") sudo='' typed=$name ;;
   *) mistake "Your settings are in $file, but etcd reads only $target." "mv $file $target" ;;
 esac
 if [ -e "$file" ] && [ -z "$blanks" ]; then
@@ -16,7 +17,7 @@ if [ -e "$file" ] && [ -z "$blanks" ]; then
     esac
     mistake "$file has wrong lines
 $said
-[line] $first $number" "$editor $file"
+[line] $first $number" "$editor $typed"
   fi
   echo "$file is right, but not in place"
 elif [ "$file" = "$target" ]; then

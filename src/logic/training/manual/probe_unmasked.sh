@@ -3,4 +3,4 @@ if [ /run/systemd/system/etcd.service -ef /dev/null ] && [ ! /etc/systemd/system
   echo "[command] ${sudo}systemctl unmask --runtime etcd"
   exit 1
 fi
-probe
+probe || { echo "[note] apt's error about the masked unit was expected."; exit 1; }

@@ -40,10 +40,18 @@ pub(super) fn with_exact_probe(task: Task, node: &NodeContext<'_>, user: ShellUs
         (Step::Certificates, task_name::CA) => script.include(tls_file(CA)),
         // On a running member, this task replaces the key too.
         (Step::Certificates, task_name::CERTIFICATE) => script.include(tls_file(CERT)),
-        (Step::Certificates, task_name::KEY) => script.include(tls_file(KEY)).include(key_owner),
+        (Step::Certificates, task_name::KEY) => {
+            let is_copied =
+                user.home().var("file", KEY).include(include_str!("key_from_download.sh"));
+            script
+                .subshell(&is_copied.build().text, ">/dev/null 2>&1 && echo '[handout]'")
+                .include(tls_file(KEY))
+                .include(key_owner)
+        }
         (Step::Install, task_name::HOLD_BACK) => {
             script.include(PACKAGE_ETCD).include(include_str!("probe_held_back.sh"))
         }
+        (Step::Install, task_name::PACKAGES) => script.include(include_str!("probe_packages.sh")),
         (Step::Install, task_name::RELEASE) => script.include(include_str!("probe_unmasked.sh")),
         (Step::Configure, task_name::DATA_DIR) => {
             let dir = quoted_data_dir(node.cluster);

@@ -20,6 +20,43 @@ const LEGEND: &str = "\
 # STATE: new if all members start together, existing to join a cluster.
 ";
 
+/// The questions of the lesson, each with the settings that answer it.
+const SECTIONS: [(&str, &[&str]); 5] = [
+    (
+        "# Who am I? The data directory holds my log and my database.",
+        &["ETCD_NAME", "ETCD_DATA_DIR"],
+    ),
+    (
+        "# Where do I listen? Only on this machine's own addresses.\n\
+         # Peers, the other members, use port 2380. Clients use 2379.",
+        &["ETCD_LISTEN_PEER_URLS", "ETCD_LISTEN_CLIENT_URLS"],
+    ),
+    (
+        "# Where can others reach me? These URLs are what I tell them.",
+        &["ETCD_INITIAL_ADVERTISE_PEER_URLS", "ETCD_ADVERTISE_CLIENT_URLS"],
+    ),
+    (
+        "# Who are we? Only my first start reads these three lines.\n\
+         # The token keeps this cluster apart from others.",
+        &["ETCD_INITIAL_CLUSTER", "ETCD_INITIAL_CLUSTER_STATE", "ETCD_INITIAL_CLUSTER_TOKEN"],
+    ),
+    (
+        "# Who can connect? With CERT_AUTH, only those who have a certificate\n\
+         # from the trusted CA. I show them CERT_FILE, and prove it with\n\
+         # KEY_FILE. Four lines are for clients, and four for peers.",
+        &[
+            "ETCD_CERT_FILE",
+            "ETCD_KEY_FILE",
+            "ETCD_CLIENT_CERT_AUTH",
+            "ETCD_TRUSTED_CA_FILE",
+            "ETCD_PEER_CERT_FILE",
+            "ETCD_PEER_KEY_FILE",
+            "ETCD_PEER_CLIENT_CERT_AUTH",
+            "ETCD_PEER_TRUSTED_CA_FILE",
+        ],
+    ),
+];
+
 /// Sets `$starter` to the path of the starter file, `$sha256` to the digest of `version`, and
 /// `$stamp` to the file that records the digest of the version that was last supplied.
 fn variables(name: &str, version: &str, user: ShellUser<'_>) -> ScriptBuilder {
@@ -98,7 +135,7 @@ pub(super) fn settings(task: Task, node: &NodeContext<'_>, user: ShellUser<'_>) 
     let title = "Fill in the blanks";
     let change = Script::new(format!("{fill} {SETTINGS}\n"));
     vec![
-        supply(&task, SETTINGS, &format!("{LEGEND}{starter}"), variables, is_supplied),
+        supply(&task, SETTINGS, &with_comments(&starter), variables, is_supplied),
         Task::new(Step::Configure, task_name::BLANKS, title, is_filled.build(), change)
             .with_command(format!("nano {SETTINGS}")),
         Task { probe: is_right.build(), ..task }
@@ -117,6 +154,23 @@ fn with_blanks(content: &str, address: &str) -> String {
     content.lines().map(with_blank).collect()
 }
 
+/// Sorts the settings under the lesson's questions. Any other lines follow them. The comments are no
+/// part of the file's version, so changing them never takes a student's file away.
+fn with_comments(settings: &str) -> String {
+    let mut rest: Vec<_> = settings.lines().collect();
+    let mut text = LEGEND.to_owned();
+    for (comment, keys) in SECTIONS {
+        let is_answer =
+            |line: &mut &str| line.split_once('=').is_some_and(|(key, _)| keys.contains(&key));
+        let lines = rest.extract_if(.., is_answer).map(|line| format!("{line}\n"));
+        text.extend([format!("\n{comment}\n")].into_iter().chain(lines));
+    }
+    if !rest.is_empty() {
+        text = format!("{text}\n{}\n", rest.join("\n"));
+    }
+    text
+}
+
 /// Replaces member IDs in `text` with names. For a join, quorate lists the other members by ID, but
 /// the user sees their names in the output of `member add`.
 fn with_names(text: String, node: &NodeContext<'_>) -> String {
@@ -128,4 +182,31 @@ fn with_names(text: String, node: &NodeContext<'_>) -> String {
             None => text,
         }
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use itertools::Itertools;
+
+    use super::*;
+    use crate::logic::training::lesson::{Block, lesson};
+
+    #[test]
+    fn every_setting_is_under_a_question_of_the_lesson() {
+        let cluster = crate::cluster::file::tests::lab();
+        let settings = env_file::settings(&cluster, cluster.members.first().unwrap());
+        let lines = settings.iter().map(|(key, value)| format!("{key}=\"{value}\"")).collect_vec();
+
+        let file = with_comments(&lines.join("\n"));
+        assert_eq!(file.split("\n\n").count(), 1 + SECTIONS.len(), "{file}");
+        assert!(lines.iter().all(|line| file.lines().contains(line.as_str())), "{file}");
+        assert!(with_comments("ETCD_DEBUG=1\n").ends_with("\n\nETCD_DEBUG=1\n"));
+
+        for (comment, _) in SECTIONS {
+            let (question, _) = comment.trim_start_matches("# ").split_once('?').unwrap();
+            let asks =
+                |block: &Block<'_>| matches!(block, Block::Text(text) if text.contains(question));
+            assert!(lesson(Step::Configure).background.iter().any(asks), "{question}");
+        }
+    }
 }
