@@ -93,7 +93,7 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     }
 
     out.push_str(&render_summary(&runs, &work, &effort));
-    out.push_str(&result::render(latest, runs.len()));
+    out.push_str(&result::render(latest, runs.len(), !work.steps.is_empty()));
     out.push_str(&work::render_steps(&records, &work, &effort));
     out.push_str(&predictions::render(&runs));
     out.push_str(&help::render(help::uses(&records)));

@@ -3,13 +3,14 @@
 
 use std::fmt::Write;
 
-use super::super::markdown::{escape_markdown, row, table_header};
+use super::super::markdown::escape_markdown;
 use crate::{
     base::units::{elapsed, seconds},
-    cluster::fault_tolerance,
+    cluster::{MemberName, fault_tolerance},
     event::{
         RunEvent,
         drill::{DrillState, Drilled},
+        words::list,
     },
     logic::record::Record,
 };
@@ -38,44 +39,45 @@ pub(super) fn render_drills(events: &[Record]) -> String {
 struct DrillRecord {
     started_ms: u64,
     state: DrillState,
-    /// The time in milliseconds and the description of each notable event.
-    timeline: Vec<(u64, String)>,
+    stopped: Vec<MemberName>,
+    /// The longest time without a write since the first stop, in milliseconds.
+    longest_gap: Option<u64>,
+    failures: Vec<String>,
 }
 
 impl DrillRecord {
     fn apply(&mut self, ms: u64, event: &Drilled) {
         self.state.apply(ms, event);
-        let description = match event {
-            Drilled::Stopping { node, led: true } => format!("{node}, the leader, was stopped"),
-            Drilled::Stopping { node, led: false } => format!("{node} was stopped"),
-            Drilled::Leads { node, term, .. } => {
-                format!("{node} became the leader, in term {term}")
+        match event {
+            Drilled::Stopping { node, .. } if !self.stopped.contains(node) => {
+                self.stopped.push(node.clone());
             }
-            Drilled::Gap { ms, waited } if self.state.stop_ms.is_some() => {
-                format!("writes work again after {}; {waited} had to wait", seconds(*ms))
+            Drilled::Gap { ms, .. } if self.state.stop_ms.is_some() => {
+                self.longest_gap = self.longest_gap.max(Some(*ms));
             }
-            Drilled::Back { node, by_timer: true } => {
-                format!("{node} is up again, restarted by its timer")
+            Drilled::Failed { says } if !self.failures.contains(says) => {
+                self.failures.push(says.clone())
             }
-            Drilled::Back { node, by_timer: false } => format!("{node} is up again"),
-            Drilled::CaughtUp { node, .. } => format!("{node} has caught up"),
-            Drilled::Refused { says } | Drilled::Failed { says } => escape_markdown(says),
-            _ => return,
-        };
-        self.timeline.push((ms, description));
+            _ => {}
+        }
     }
 
     fn render(&self) -> String {
-        let mut out = table_header(&["time", "event"]);
-        for (ms, description) in &self.timeline {
-            let time = format!("{}.{}", elapsed(*ms), ms % 1000 / 100);
-            out.push_str(&row([time.as_str(), description]));
+        let mut out = String::new();
+        if !self.stopped.is_empty() {
+            let _ = writeln!(out, "Stopped: {}.", escape_markdown(&list(&self.stopped)));
+        }
+        if let Some(ms) = self.longest_gap {
+            let _ = writeln!(out, "The longest pause in writes took {}.", seconds(ms));
+        }
+        for failure in &self.failures {
+            let _ = writeln!(out, "{}", escape_markdown(failure));
         }
 
         let total = self.state.total;
         let _ = writeln!(
             out,
-            "\nDuring the drill, {} writes and {} reads succeeded. Wrong answers: {}.",
+            "During the drill, {} writes and {} reads succeeded. Wrong answers: {}.",
             total.written, total.read, total.wrong
         );
         if total.plain > 0 {

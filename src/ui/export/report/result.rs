@@ -22,14 +22,16 @@ pub(super) fn latest_run(runs: &[RunRecord]) -> Option<&RunRecord> {
     runs.iter().rfind(is_conclusive).or(runs.last())
 }
 
-pub(super) fn render(latest: &RunRecord, total_runs: usize) -> String {
+pub(super) fn render(latest: &RunRecord, total_runs: usize, has_work_by_hand: bool) -> String {
     let run = &latest.state;
     let has_succeeded = matches!(run.ended, Some(Ended::Well | Ended::WithFindings));
     let (Some(status), Some(started)) = (run.change_since_verdict(), &run.started) else {
         let symbol = if has_succeeded { '✓' } else { '✗' };
         let headline = match run.started.as_ref() {
-            // Its duration is not that of the whole lab.
-            Some(started) if total_runs > 1 && run.ended == Some(Ended::Well) => {
+            // Its duration is not that of the whole lab, or would compete with the time of the work.
+            Some(started)
+                if (total_runs > 1 || has_work_by_hand) && run.ended == Some(Ended::Well) =>
+            {
                 verdict(run, started, Ended::Well)
             }
             _ => outcome_line(run),
