@@ -122,6 +122,25 @@ impl Browser {
     }
 }
 
+#[test]
+#[ignore = "needs chromium: run scripts/test --all"]
+fn space_plays_the_page_without_a_click_and_after_each_one() {
+    let (_dir, page) = exported(HEALTHY, "a.html", &[]);
+    let mut browser = Browser::open(&page);
+    browser.wait_until("typeof film === 'object'");
+    for clicked in [None, Some("#stops"), Some("#chapters li:nth-child(3) button")] {
+        browser.evaluate("film.pause()");
+        if let Some(selector) = clicked {
+            browser.click(selector);
+        }
+        let before = browser.evaluate("scrollY");
+        let space = json!({"type": "keyDown", "key": " ", "code": "Space", "text": " "});
+        browser.send("Input.dispatchKeyEvent", &space);
+        browser.wait_until("film.getState().status === 'playing'");
+        assert_eq!(browser.evaluate("scrollY"), before, "{clicked:?}");
+    }
+}
+
 /// Covers the poster, playback, chapter stops, seeking and the transcript.
 #[test]
 #[ignore = "needs chromium: run scripts/test --all"]
