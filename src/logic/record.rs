@@ -156,6 +156,9 @@ pub enum Detail {
         /// An editor or a pager runs.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         is_full_screen: bool,
+        /// The columns and rows of quorate's window. `None` once the recording ends, and in older logs.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        window: Option<(u16, u16)>,
     },
     /// With [`RunEvent::Looked`]: a setup's chapters follow the views. Logs up to version 0.7 lack
     /// this, and keep the chapters that their captions were written for.

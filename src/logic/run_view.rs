@@ -72,6 +72,8 @@ pub struct RunView {
     pub course: Option<Box<Syllabus>>,
     /// The commands that quorate has typed into the user's shell: where, and for which task.
     pub typed_commands: Vec<(MemberName, Option<TaskId>)>,
+    /// The user that quorate has logged in as. Unlike the link, it outlasts an outage.
+    pub logins: BTreeMap<MemberName, String>,
     /// When the latest drill began.
     pub drill_began_ms: Option<u64>,
     pub guidance: Guidance,
@@ -179,6 +181,9 @@ impl RunView {
         };
 
         self.tracker.apply(ms, &self.state, event);
+        if let RunEvent::Connected { node, user, .. } = event {
+            self.logins.insert(node.clone(), user.clone());
+        }
         self.apply_event(ms, event);
         if let Some(detail) = record.detail.as_deref().or(decoded.as_ref()) {
             self.apply_detail(ms, event, detail);
@@ -309,7 +314,7 @@ impl RunView {
                 }
                 self.guidance.set_pause(pause.as_ref());
             }
-            Detail::ShellScreen { node, rows, purpose, is_full_screen } => {
+            Detail::ShellScreen { node, rows, purpose, is_full_screen, .. } => {
                 self.shell_is_full_screen = *is_full_screen;
                 self.shell_purpose.clone_from(purpose);
                 self.shell_screen = Some((node.clone(), rows.clone()));

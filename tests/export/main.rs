@@ -325,9 +325,8 @@ fn a_report_tells_the_hints_and_the_drill() {
     let (_, report) = quorate(&["report", "tests/fixtures/screens/drill.ndjson"]);
     for words in [
         "## Drill (0:08)",
-        "| 0:10.0 | icc-etcd-4, the leader, was stopped |",
-        "| 0:11.4 | writes work again after 1.4 s; 13 had to wait |",
-        "| 1:11.5 | icc-etcd-4 is up again, restarted by its timer |",
+        "Stopped: icc-etcd-4, ",
+        "The longest pause in writes took ",
         "While there was no quorum, 78 local reads still worked.",
         "At the end, all 1478 acknowledged writes were checked: 0 lost.",
     ] {

@@ -177,6 +177,7 @@ fn the_wizard_makes_a_cluster_file() {
     session.wait_for("✗ no answer within 10 s");
     session.wait_for("c      198.18.30.34   ✓");
     session.press("\r");
+    wizard::continue_without_machines(&mut session);
     session.wait_for("▸ Create a new CA");
     session.press("\r");
     session.wait_for("What is the cluster for?");

@@ -76,6 +76,22 @@ impl Home {
     }
 }
 
+/// Answers the question about machines that do not answer, until the Certificates page opens.
+pub(crate) fn continue_without_machines(session: &mut Session) {
+    const QUESTION: &str = "Continue without th";
+    loop {
+        session.wait_until("the question, or the next page", 1, |screen| {
+            screen.contains(QUESTION) || screen.contains(CERTIFICATES)
+        });
+        if !session.text().contains(QUESTION) {
+            return;
+        }
+        session.choose("\x1b[B", "▸ Continue anyway");
+        session.press("\r");
+        session.wait_until_gone("▸ Continue anyway");
+    }
+}
+
 /// Types host aliases without a pause, saves the file, and fails to connect. The answers must survive going back
 /// and quitting.
 #[test]
@@ -83,7 +99,7 @@ fn from_nothing_to_a_cluster_file_and_back() {
     let home = Home::new();
     let mut session = home.open_nodes((80, 24));
     session.press("etcd-a\retcd-b\retcd-c\r\r");
-    session.wait_for(CERTIFICATES);
+    continue_without_machines(&mut session);
     session.press("\r");
     session.wait_for(PURPOSE);
     session.press("\t\t\r");
@@ -137,7 +153,7 @@ fn promise_4_nothing_is_deleted_another_cluster_file_is_moved_aside() {
         session.wait_for(address);
     }
     session.press("\r");
-    session.wait_for(CERTIFICATES);
+    continue_without_machines(&mut session);
     session.press("\r");
     session.wait_for(PURPOSE);
     session.press("\r");
@@ -290,7 +306,7 @@ fn certificates_are_imported_and_missing_ones_requested() {
         session.wait_for(address);
     }
     session.press("\r");
-    session.wait_for(CERTIFICATES);
+    continue_without_machines(&mut session);
     session.press("\x1b[B\r");
     session.wait_for("Which folder");
     session.press("~/i\t");

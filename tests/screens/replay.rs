@@ -2,6 +2,7 @@
 
 pub(crate) mod damage;
 pub(crate) mod demo;
+mod exports;
 pub(crate) mod life;
 pub(crate) mod logs;
 pub(crate) mod playback;

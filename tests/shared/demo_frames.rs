@@ -37,6 +37,7 @@ pub(crate) fn assert_presentable(frames: &[Vec<String>]) {
     assert!((55..=75).contains(&frames.len()), "the demo takes {} s", frames.len());
     let poster = frames[0].join("\n");
     assert!(!poster.contains(".sh") && poster.matches("… starting").count() == 5, "{poster}");
+    assert!(!poster.contains("symlink") && poster.contains("3 of 5 up"), "{poster}");
     let (narration, mut titles) = (narration(), Vec::new());
     for (second, rows) in frames.iter().enumerate() {
         let (screen, page, footer) = (rows.join("\n"), rows[..21].join("\n"), rows[21..].concat());

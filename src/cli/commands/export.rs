@@ -35,7 +35,7 @@ use crate::{
     },
     ui::export::{
         anonymous, cast,
-        frames::{RenderOptions, lacks_shells, render_frames, render_picture},
+        frames::{RenderOptions, lacks_shells, recorded_size, render_frames, render_picture},
         gif, html, png,
         raster::Image,
         start_event, svg, title, transcript,
@@ -56,9 +56,9 @@ pub(crate) struct ExportArgs {
     pub captions: Option<PathBuf>,
     #[command(flatten)]
     pub bounds: BoundsArgs,
-    /// The size of the recorded screen
-    #[arg(long, default_value = "80x24", value_name = "COLUMNSxROWS")]
-    pub size: Size,
+    /// The size of the screen [default: the size in which shells were recorded, or else 80x24]
+    #[arg(long, value_name = "COLUMNSxROWS")]
+    pub size: Option<Size>,
     /// The longest pause, in seconds
     #[arg(long, default_value_t = 2.0, value_name = "SECONDS")]
     pub idle: f64,
@@ -81,8 +81,17 @@ pub(crate) struct ExportArgs {
 }
 
 /// A terminal size in columns and rows.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Size(u16, u16);
+
+impl Size {
+    const MIN: Self = Self(60, 16);
+    const MAX: Self = Self(400, 200);
+
+    fn nearest((columns, rows): (u16, u16)) -> Self {
+        Self(columns.clamp(Self::MIN.0, Self::MAX.0), rows.clamp(Self::MIN.1, Self::MAX.1))
+    }
+}
 
 impl FromStr for Size {
     type Err = String;
@@ -91,7 +100,9 @@ impl FromStr for Size {
         let invalid = || format!("{text:?} is not a size; write it as 80x24");
         let (columns, rows) = text.split_once(['x', '×']).ok_or_else(invalid)?;
         match (columns.parse(), rows.parse()) {
-            (Ok(columns @ 60..=400), Ok(rows @ 16..=200)) => Ok(Self(columns, rows)),
+            (Ok(columns), Ok(rows)) if Self::nearest((columns, rows)) == Self(columns, rows) => {
+                Ok(Self(columns, rows))
+            }
             (Ok(_), Ok(_)) => Err("the size must be between 60x16 and 400x200".to_owned()),
             _ => Err(invalid()),
         }
@@ -168,15 +179,17 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
     write_and_announce(global, &args.out, &bytes, args.force)
 }
 
-fn render_options(args: &ExportArgs) -> RenderOptions {
-    let Size(columns, rows) = args.size;
+fn render_options(args: &ExportArgs, events: &[Record]) -> RenderOptions {
+    let usual = RenderOptions::default();
+    let size = args.size.or_else(|| recorded_size(events).map(Size::nearest));
+    let Size(columns, rows) = size.unwrap_or(Size(usual.columns, usual.rows));
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
         reason = "`check_flags` checks the range"
     )]
     let idle_ms = (args.idle * 1000.0) as u64;
-    RenderOptions { columns, rows, idle_ms, ..RenderOptions::default() }
+    RenderOptions { columns, rows, idle_ms, ..usual }
 }
 
 /// Returns the content of the file. `at_ms` selects the frame of a still picture.
@@ -187,7 +200,7 @@ fn render(
     run: &Recording,
     at_ms: Option<u64>,
 ) -> Result<Vec<u8>> {
-    let options = render_options(args);
+    let options = render_options(args, &run.events);
     let bytes = match kind {
         Format::Cast => {
             let mut bytes = Vec::new();

@@ -32,6 +32,9 @@ pub struct Chapter {
     pub cut_ms: Option<u64>,
     /// How much longer the chapter's last frame stays.
     pub hold_ms: u64,
+    /// The user has returned to a step that has had its chapter. Captions and moments can name such
+    /// a chapter, but no list has it, and no player pauses at it.
+    pub is_repeat: bool,
 }
 
 impl Chapter {
@@ -164,8 +167,11 @@ impl ChapterBuilder {
 
     fn show_step(&mut self, ms: u64, step: Step) {
         if self.shown_step != Some(step) {
-            self.seen_steps.remove(&step);
+            let is_repeat = self.seen_steps.remove(&step);
             self.start_step(ms, step);
+            if let Some(chapter) = self.all.last_mut() {
+                chapter.is_repeat = is_repeat;
+            }
         }
     }
 
@@ -368,9 +374,14 @@ mod tests {
                     chapters.apply(0, &Record { ms: 0, event: RunEvent::Looked(view), detail });
                 }
             }
-            chapters.all.into_iter().map(|chapter| chapter.key).join(" ")
+            let key =
+                |chapter: Chapter| chapter.key + if chapter.is_repeat { "-again" } else { "" };
+            chapters.all.into_iter().map(key).join(" ")
         };
-        assert_eq!(keys(Some(Detail::ChapterView)), "certificates install certificates install");
+        assert_eq!(
+            keys(Some(Detail::ChapterView)),
+            "certificates install certificates-again install-again"
+        );
         assert_eq!(keys(None), "certificates install");
     }
 

@@ -106,6 +106,7 @@ fn trim(chapters: &[Chapter], Range { start, end }: Range<u64>) -> Vec<Chapter> 
         spans(chapters).filter(|(_, span)| is_inside(span)).map(|(chapter, span)| Chapter {
             ms: span.start.max(start),
             cut_ms: if span.end >= end && end < u64::MAX { Some(end) } else { chapter.cut_ms },
+            is_repeat: chapter.is_repeat && span.start > start,
             hold_ms: if span.end > end { 0 } else { chapter.hold_ms },
             ..chapter.clone()
         });
@@ -120,6 +121,7 @@ fn poster_chapter(poster: &Poster, ms: u64) -> Chapter {
         caption: Some(poster.says.clone()).filter(|says| !says.is_empty()),
         cut_ms: Some(ms + 1),
         hold_ms: STILL_MS,
+        is_repeat: false,
     }
 }
 

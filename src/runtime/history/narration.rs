@@ -152,6 +152,11 @@ impl Narration {
         })
     }
 
+    /// A presenter who writes several entries for a step wants several chapters.
+    fn has_one_entry_for(&self, key: &str) -> bool {
+        self.chapter.iter().filter(|entry| entry.at == key).count() == 1
+    }
+
     /// Gives each chapter its title and caption, and drops those to skip or to cut.
     pub fn annotate(&self, chapters: &[Chapter]) -> Vec<Chapter> {
         let mut narrated: Vec<Chapter> = Vec::new();
@@ -171,6 +176,7 @@ impl Narration {
                     title: entry.title.clone().unwrap_or_else(|| chapter.title.clone()),
                     caption: Some(entry.says.clone()).filter(|says| !says.is_empty()),
                     hold_ms: chapter.hold_ms + entry.hold_ms,
+                    is_repeat: chapter.is_repeat && self.has_one_entry_for(&chapter.key),
                     ..chapter.clone()
                 }),
             }

@@ -46,8 +46,9 @@ pub(super) fn draw(chapters: &[Chapter], index: Option<usize>, buffer: &mut Buff
 /// For example `2 of 5`. Empty for the poster, which has no number.
 fn position(chapters: &[Chapter], index: usize) -> String {
     let (poster, numbered) = split_poster(chapters);
-    match index + usize::from(poster.is_none()) {
+    let count = |total| numbered.iter().take(total).filter(|chapter| !chapter.is_repeat).count();
+    match count(index + usize::from(poster.is_none())) {
         0 => String::new(),
-        number => format!("{number} of {}", numbered.len()),
+        number => format!("{number} of {}", count(numbered.len())),
     }
 }

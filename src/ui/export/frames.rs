@@ -56,7 +56,7 @@ pub struct Frame<'a> {
     pub at_ms: u64,
     /// The time since the start of the run.
     pub run_ms: u64,
-    /// The chapters that start at this frame.
+    /// The chapters that start at this frame, without repeats.
     pub chapters: Vec<Chapter>,
     /// How much of the recording is rendered.
     pub percent: u64,
@@ -94,6 +94,15 @@ pub fn lacks_shells(events: &[Record]) -> bool {
     let records =
         |record: &Record| matches!(record.detail.as_deref(), Some(Detail::ShellScreen { .. }));
     events.iter().any(opens) && !events.iter().any(records)
+}
+
+/// The columns and rows that fit every recorded shell; `None` if the log has no such size.
+pub fn recorded_size(events: &[Record]) -> Option<(u16, u16)> {
+    let windows = events.iter().filter_map(|record| match record.detail.as_deref()? {
+        Detail::ShellScreen { window, .. } => *window,
+        _ => None,
+    });
+    windows.reduce(|largest, window| (largest.0.max(window.0), largest.1.max(window.1)))
 }
 
 /// Chapters that follow each other without a cut or a hold.
@@ -351,7 +360,8 @@ impl<'a, S> Recorder<'a, S> {
     fn begin_chapters(&mut self, ms: u64) {
         let upcoming = self.chapters.get(self.upcoming.clone()).unwrap_or_default();
         for chapter in upcoming.iter().take_while(|chapter| chapter.ms <= ms) {
-            self.pending_chapters.push(chapter.clone());
+            self.pending_chapters
+                .extend(Some(chapter.clone()).filter(|chapter| !chapter.is_repeat));
             self.upcoming.start += 1;
         }
     }

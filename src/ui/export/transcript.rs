@@ -41,7 +41,7 @@ fn render_captions(chapters: &[Chapter]) -> String {
         return String::new();
     }
     let mut out = table_header(&["time", "chapter", "caption"]);
-    for Chapter { ms, title, caption, .. } in chapters {
+    for Chapter { ms, title, caption, .. } in chapters.iter().filter(|chapter| !chapter.is_repeat) {
         let caption = caption.as_deref().unwrap_or_default().replace('\n', " ");
         out.push_str(&row([
             elapsed(*ms).as_str(),

@@ -141,12 +141,16 @@ impl State {
         }
     }
 
+    pub(crate) fn chapter_starts(&self) -> impl Iterator<Item = u64> {
+        self.chapters.iter().filter(|chapter| !chapter.is_repeat).map(|chapter| chapter.ms)
+    }
+
     /// Where playback pauses on its way to `to`: on the last frame of a chapter.
     fn chapter_pause_until(&self, to: u64) -> Option<u64> {
         if !self.pause_at_chapters {
             return None;
         }
-        let last_frames = self.chapters.iter().map(|next| next.ms.saturating_sub(1));
+        let last_frames = self.chapter_starts().map(|ms| ms.saturating_sub(1));
         last_frames.filter(|ms| *ms > self.position_ms && *ms <= to).min()
     }
 
@@ -166,14 +170,14 @@ impl State {
     /// Where Page Up jumps to.
     pub(crate) fn previous_chapter_ms(&self) -> u64 {
         let grace = if self.playing_since.is_some() { CHAPTER_GRACE_MS } else { 0 };
-        let starts = self.chapters.iter().map(|chapter| chapter.ms);
-        starts.filter(|ms| ms + grace < self.position_ms).max().unwrap_or_default()
+        self.chapter_starts().filter(|ms| ms + grace < self.position_ms).max().unwrap_or_default()
     }
 
     /// Where Page Down jumps to.
     pub(crate) fn next_chapter_ms(&self) -> u64 {
         let next = self.chapter().map_or(0, |current| current + 1);
-        self.chapters.get(next).map_or(self.length(), |chapter| chapter.ms)
+        let mut later = self.chapters.iter().skip(next);
+        later.find(|chapter| !chapter.is_repeat).map_or(self.length(), |chapter| chapter.ms)
     }
 
     pub(crate) fn set_speed(&mut self, percent: u32, now: Duration) {

@@ -53,11 +53,14 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             | Msg::Prompt { .. }
             | Msg::Done(JobResult::Wizard(WizardResult::LoginFinished { .. }))
     );
+    let is_from_run = matches!(msg, Msg::Run(_));
     let is_key = matches!(msg, Msg::Key(_));
     let had_commands = model.shows_commands();
     let mut effects = dispatch(model, msg);
-    if is_from_login {
+    if is_from_login || is_from_run {
         dialogs::withdraw_settled(model);
+    }
+    if is_from_login {
         effects
             .extend(widen(model.pages.wizard.access.follow_logins(&model.cx, &mut model.answers)));
     }

@@ -105,8 +105,8 @@ fn draw_panes(
     let seekable_replay = model.replay.as_ref().filter(|replay| !replay.following);
     let outline = page!(model, outline());
     let extras = Extras {
-        // A replay keeps the row, so that its page is the one that was on the screen.
-        buttons: outline.first_button().is_some() && overlay.is_none() && theme.has_keys,
+        // A replay and an export keep the row, so that their page is the one that was on the screen.
+        buttons: outline.first_button().is_some() && overlay.is_none(),
         sidebar: wants_sidebar(model, area.width),
         bottom_pane: bottom_pane.is_some(),
         timeline: seekable_replay.is_some(),
@@ -119,7 +119,7 @@ fn draw_panes(
     if stays_together(model, theme) {
         parts = parts.pulled_together(question::used_rows(parts.body, buf));
     }
-    if model.replay.is_none() {
+    if model.replay.is_none() && theme.has_keys {
         buttons::draw_buttons(model, &outline, theme, parts.buttons, buf);
     }
     if let Some(area) = parts.sidebar {

@@ -5,7 +5,7 @@ use std::{env, fs, ops::Range};
 use quorate::{cluster::quorum, event::Step};
 
 use super::{
-    by_hand::{F2, STEP_TIMEOUT_FACTOR, choose_in_menu, select},
+    by_hand::{F2, STEP_TIMEOUT_FACTOR, predict_in_menu, select},
     common_mistakes::lab_commands,
     lab_recording,
     lab_student::{
@@ -58,10 +58,7 @@ fn in_quorates_shells(lab: &Lab, order: impl Iterator<Item = usize>) {
     for node in order {
         if let (0, done @ 1..) = (node, setup.credits[0].len()) {
             setup.student.switch_to(node);
-            choose_in_menu(
-                &mut setup.student,
-                &format!("Predict: {}", ["no", "all", "two"][done - 1]),
-            );
+            predict_in_menu(&mut setup.student, ["no", "all", "two"][done - 1]);
         }
         setup.work_in_shell(node);
     }
@@ -103,15 +100,15 @@ pub(crate) fn the_checklist_follows_work_that_is_done_ahead_or_broken_again(lab:
     student.run_command(&settings_command(lab));
     student.run_command("sudo mv etcd.default /etc/default/etcd");
     student.wait_for_prose("is a tag for Puppet");
-    student.wait_for_marks(0, "✓✓··");
+    student.wait_for_marks(0, "✓✓✗·");
 
     type_step(&mut student, lab, Step::Configure);
     type_step(&mut student, lab, Step::Start);
     student.correct("The package's own etcd still runs");
     student.wait_for_marks(0, "✓✓✓…");
-    student.hand_over("do the rest, except Verify");
+    student.hand_over("Do the rest, except Verify");
     student.wait_for_prose("the cluster answers you");
-    student.hand_over("do the rest");
+    student.hand_over("Do the rest");
     student.read_table(lab);
     let credits = [BY_STUDENT, BY_QUORATE, BY_QUORATE].map(|credit| vec![credit; STEPS.len()]);
     assert_credits(lab, &report(&university), &credits);
@@ -184,6 +181,8 @@ fn play_random_order(lab: &Lab, mut random: Random) {
     let mut setup = Setup::begin(lab, university);
     setup.credits[early].push(IN_PLACE);
     setup.wait_for_progress();
+    planted::downloaded_key(&mut setup.student, (early + 1) % nodes);
+    setup.wait_for_progress();
 
     let first_break = 1 + random.below(2 * nodes);
     let mut has_left_a_quorum = false;
@@ -217,7 +216,8 @@ fn play_random_order(lab: &Lab, mut random: Random) {
     }
 
     setup.list_members();
-    setup.finish();
+    let report = setup.finish();
+    assert_eq!(report.matches("can be read by anyone").count(), 1, "the handout's: {report}");
 }
 
 struct Setup<'a> {
@@ -301,7 +301,7 @@ impl<'a> Setup<'a> {
     fn hand_over_step(&mut self, node: usize) {
         let step = self.take_step(node, BY_QUORATE);
         self.student.switch_to(node);
-        self.student.hand_over(&format!("do {} on {}", step.title(), self.lab.nodes()[node]));
+        self.student.hand_over(&format!("Do {} on {}", step.title(), self.lab.nodes()[node]));
         self.wait_for_lone_start(node);
     }
 
@@ -318,7 +318,7 @@ impl<'a> Setup<'a> {
         }
         while self.take_step(node, BY_QUORATE) != Step::Start {}
         self.student.switch_to(node);
-        self.student.hand_over("finish");
+        self.student.hand_over("Finish");
         self.wait_for_lone_start(node);
     }
 

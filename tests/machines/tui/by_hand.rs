@@ -52,7 +52,7 @@ pub(super) fn run_step(session: &mut Session, next: &str) {
     }
 
     let done = STEPS.iter().position(|step| *step == next).expect("a step");
-    hand_over(session, &format!("do {} on all machines", STEPS[done - 1]));
+    hand_over(session, &format!("Do {} on all machines", STEPS[done - 1]));
     wait_for_step(session, next);
     let ticks = "✓".repeat(done);
     session.wait_until("the other nodes", STEP_TIMEOUT_FACTOR, |screen| {
@@ -87,21 +87,47 @@ fn select_in_menu(session: &mut Session, label: &str) {
 
 pub(super) fn choose_in_menu(session: &mut Session, label: &str) {
     select_in_menu(session, label);
-    press_enter_and_confirm(session);
+    session.press("\r");
     session.wait_until_gone("Enter choose");
 }
 
+/// Selects the choice that begins with `label` in the dialog behind an entry of the menu.
+fn select_in_dialog(session: &mut Session, entry: &str, label: &str) {
+    choose_in_menu(session, entry);
+    session.wait_for("Cancel");
+    session.choose(DOWN, &format!("▸ {label}"));
+}
+
+pub(super) fn predict_in_menu(session: &mut Session, answer: &str) {
+    select_in_dialog(session, "Make your prediction", answer);
+    session.press("\r");
+    session.wait_until_gone("Cancel");
+}
+
 pub(super) fn hand_over(session: &mut Session, work: &str) {
-    choose_in_menu(session, &format!("Let quorate {work}"));
+    select_in_dialog(session, "Let quorate take over", work);
+    press_enter_and_confirm(session);
+    session.wait_until_gone("What should quorate do?");
 }
 
 /// Takes the selected choice, even if it skips required work.
 pub(super) fn press_enter_and_confirm(session: &mut Session) {
-    let is_asked = session.text().contains("This skips");
+    let is_warning = |line: &str| {
+        line.contains("This skips") || (line.contains('▸') && line.contains("skips required"))
+    };
+    let warns = |screen: &str| screen.lines().any(is_warning);
+    let may_ask = warns(&session.text());
     session.press("\r");
-    if is_asked {
-        session.answer("Skip required work?", "y\r");
-        session.wait_until_gone("Skip required work?");
+    if may_ask {
+        session.wait_until("the question, or the work", 1, |screen| !warns(screen));
+        answer_if_shown(session, "Skip required work?", "y\r");
+    }
+}
+
+fn answer_if_shown(session: &mut Session, question: &str, keys: &str) {
+    if session.text().contains(question) {
+        session.press(keys);
+        session.wait_until_gone(question);
     }
 }
 

@@ -160,9 +160,9 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
         explanation: "does not know --ca-file",
     };
     assert_diagnosed(lab, &mut session, &verification);
-    hand_over(&mut session, "do the rest, except Verify");
+    hand_over(&mut session, "Do the rest, except Verify");
     session.wait_longer("the cluster answers you", STEP_TIMEOUT_FACTOR);
-    hand_over(&mut session, "do the rest");
+    hand_over(&mut session, "Do the rest");
     finish_run(session);
 }
 
@@ -212,7 +212,7 @@ pub(crate) fn a_user_with_sudo_types_each_correction_as_it_is_shown(lab: &Lab) {
 
     let start = lab_commands(Step::Start).replace('\r', "; ");
     enter(&mut session, &start, "waits for a quorum");
-    hand_over(&mut session, "do Start on all machines");
+    hand_over(&mut session, "Do Start on all machines");
     wait_for_step(&mut session, "Verify");
 
     session.wait_longer("etcdctl put", STEP_TIMEOUT_FACTOR);
@@ -279,7 +279,7 @@ fn fail_and_retry_certificates(lab: &Lab, session: &mut Session) {
     enter(session, "cp ca.pem /etc/etcd", "That command needs root");
     enter(session, "sudo cp -v ca.pem /etc/etcd", "-> '/etc/etcd'");
     session.wait_until_gone("needs root");
-    hand_over(session, "do Certificates on icc-etcd-1");
+    hand_over(session, "Do Certificates on icc-etcd-1");
     session.wait_until("the failure", STEP_TIMEOUT_FACTOR, |screen| {
         is_shown(screen, "failed on icc-etcd-1")
     });

@@ -2,7 +2,7 @@
 
 use super::{
     by_hand::{
-        F2, STEP_TIMEOUT_FACTOR, answer_if_asked, choose_in_menu, hand_over, wait_for_prompt,
+        F2, STEP_TIMEOUT_FACTOR, answer_if_asked, hand_over, predict_in_menu, wait_for_prompt,
         wait_for_step,
     },
     checklist::{follow_checklist, is_at_prompt, shown_command},
@@ -62,7 +62,7 @@ fn wait_for_checklist(session: &mut Session, title: &str) {
         screen.contains(title) && shown_command(screen).is_some() && is_at_prompt(screen)
     });
     if session.text().contains("PREDICT") {
-        choose_in_menu(session, "Predict: ");
+        predict_in_menu(session, "");
         session.wait_until_gone("PREDICT");
     }
 }
@@ -112,7 +112,7 @@ pub(crate) fn a_student_quits_at_every_step_and_the_selected_choices_forfeit_not
             // The member waits for the others, and keeps waiting while the student is away.
             session = quit_and_return(lab, session, &quit);
             session.wait_longer("waits for a quorum", STEP_TIMEOUT_FACTOR);
-            hand_over(&mut session, "do Start on all machines");
+            hand_over(&mut session, "Do Start on all machines");
             wait_for_step(&mut session, "Verify");
         }
         session = quit_and_return(lab, session, &quit);

@@ -61,7 +61,7 @@ pub(crate) fn a_start_with_a_wrong_token_is_named_and_undone(lab: &Lab) {
     correct_setting(&mut student, "should be etcd-cluster-0");
     student.correct("first started with a wrong token");
     student.wait_for_marks(0, "✓✓✓·");
-    student.hand_over("do Start on all machines");
+    student.hand_over("Do Start on all machines");
 
     student.wait_for_prose("the cluster answers you");
     let list = "sudo -i etcdctl member list --endpoints";
@@ -90,7 +90,7 @@ pub(crate) fn after_an_earlier_attempt_guided_mode_waits_at_the_first_lesson(lab
 
     let mut student = session;
     copy_certificates(&mut student);
-    student.hand_over("do the rest");
+    student.hand_over("Do the rest");
     student.read_table(lab);
 }
 
@@ -113,7 +113,7 @@ fn install(student: &mut Session) {
     student.run_command("sudo apt-get install -y etcd-server etcd-client");
 
     student.wait_for_prose("sudo systemctl stop etcd");
-    student.wait_for_marks(0, "✓·");
+    student.wait_for_marks(0, "✓✗");
     student.correct("The package has started its own etcd");
     student.wait_for_prose("etcd.default has __IP__");
 }
@@ -144,7 +144,7 @@ fn configure(student: &mut Session, lab: &Lab) {
 fn start(student: &mut Session) {
     student.start_command(&lab_commands(Step::Start).replace(ENTER, "; "));
     student.wait_for_prose("Three of five are a quorum, so start two more");
-    student.hand_over("do the rest, except Verify");
+    student.hand_over("Do the rest, except Verify");
     student.wait_for_prose("the cluster answers you");
 }
 

@@ -91,10 +91,21 @@ fn start_with(student: &mut Session, settings: &str) {
     student.run_command("sudo systemctl start --no-block etcd");
 }
 
+/// The handout's own flaw: its `cp` keeps the mode of a key that everyone can read.
+pub(super) fn downloaded_key(student: &mut Session, node: usize) {
+    student.switch_to(node);
+    student.run_command("chmod 644 kubernetes-key.pem");
+    student.run_command("sudo mkdir -p /etc/etcd/; sudo cp kubernetes-key.pem /etc/etcd/");
+    student.wait_for_marks(node, "✗···");
+    student.correct("can be read by anyone");
+}
+
 /// Cuts another node off, until the checklist of the `waiting` member has noticed.
 pub(super) fn outage(student: &mut Session, lab: &Lab, waiting: usize) {
     let nodes = lab.nodes();
     student.switch_to(waiting);
-    let _cut = Firewall::cut(lab, nodes[(waiting + 1) % nodes.len()], "0.0.0.0/0");
+    let cut_off = nodes[(waiting + 1) % nodes.len()];
+    let _cut = Firewall::cut(lab, cut_off, "0.0.0.0/0");
     student.wait_for_prose("no answer from");
+    student.wait_for_prose(&format!("quorate cannot reach {cut_off} either"));
 }

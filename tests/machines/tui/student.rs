@@ -6,8 +6,8 @@ use tempfile::TempDir;
 
 use super::{
     by_hand::{
-        STEP_TIMEOUT_FACTOR, choose_in_menu, copy_certificates_with_f3, do_step, hand_over,
-        leave_shell, open_next_step, open_shell, run_step, select, start_guided, wait_for_step,
+        STEP_TIMEOUT_FACTOR, copy_certificates_with_f3, do_step, hand_over, leave_shell,
+        open_next_step, open_shell, predict_in_menu, run_step, select, start_guided, wait_for_step,
     },
     checklist::{ETCDCTL, follow_checklist},
     guided::{LOSE_DATA, backup_path, inspector, open, rejoin_by_hand, restore_by_hand},
@@ -32,7 +32,7 @@ fn predict(session: &mut Session, question: &str, (key, answer): (&str, &str)) {
 
 /// Answers the question in the shell's menu, lets quorate do the step, and awaits the verdict.
 fn run_predicted_step(session: &mut Session, answer: &str, verdict: &str, next: &str) {
-    choose_in_menu(session, &format!("Predict: {answer}"));
+    predict_in_menu(session, answer);
     session.wait_until_gone("PREDICT");
     run_step(session, next);
     session.wait_longer(verdict, STEP_TIMEOUT_FACTOR);
@@ -69,8 +69,8 @@ pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name
     ] {
         run_predicted_step(&mut session, answer, verdict, next);
     }
-    choose_in_menu(&mut session, "Predict: yes");
-    hand_over(&mut session, "do the rest");
+    predict_in_menu(&mut session, "yes");
+    hand_over(&mut session, "Do the rest");
     session.wait_longer("As you predicted: yes.", STEP_TIMEOUT_FACTOR);
     session.answer("Enter drill", "\r");
     predict(&mut session, "The leader stops.", ("1", "yes"));
@@ -127,7 +127,7 @@ pub(crate) fn the_screen_and_the_report_count_the_work_of_all_visits(lab: &Lab) 
     session.press("\r");
     wait_for_step(&mut session, "Start");
     run_step(&mut session, "Verify");
-    choose_in_menu(&mut session, "Predict: yes");
+    predict_in_menu(&mut session, "yes");
     follow_checklist(&mut session, "icc-etcd-1", &inspect);
     session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
     leave_shell(&mut session);
@@ -212,7 +212,7 @@ pub(crate) fn a_lab_from_before_the_baseline_continues(lab: &Lab) {
     do_step(lab, &mut session);
     run_step(&mut session, "Start");
     run_step(&mut session, "Verify");
-    hand_over(&mut session, "do the rest");
+    hand_over(&mut session, "Do the rest");
     session.wait_longer("Done by you: 2 of 5 steps on icc-etcd-1", STEP_TIMEOUT_FACTOR);
     session.close();
     let file = lab.state().join("report.md").display().to_string();

@@ -99,7 +99,7 @@ pub(crate) fn the_puppet_tags_are_replaced_with_nano_and_with_vi(lab: &Lab) {
     session.press("\r");
     for step in ["Certificates", "Install"] {
         wait_for_step(&mut session, step);
-        hand_over(&mut session, &format!("do {step} on all machines"));
+        hand_over(&mut session, &format!("Do {step} on all machines"));
     }
 
     for (number, editor) in [(1, "nano"), (2, "vi")] {

@@ -6,7 +6,7 @@ use quorate::logic::training::course::Course;
 
 use super::{
     by_hand::{
-        F2, STEP_TIMEOUT_FACTOR, answer_if_asked, choose_in_menu, hand_over,
+        F2, STEP_TIMEOUT_FACTOR, answer_if_asked, hand_over, predict_in_menu,
         press_enter_and_confirm, run_step, select, wait_for_step,
     },
     exercises::{leave_shell, open_known, open_page, select_entry, shell_node},
@@ -70,7 +70,7 @@ fn set_up_with_breaks(
     lab.run_on(NODE, &format!("{INSTALL}systemctl stop etcd\n"));
     wait_for_step(&mut session, "Configure");
     run_step(&mut session, "Configure");
-    choose_in_menu(&mut session, "Predict: one");
+    predict_in_menu(&mut session, "one");
     quit(session, &format!("{F2}q"));
 
     lab.run_on(NODE, "systemctl restart etcd\n");
@@ -84,10 +84,10 @@ fn set_up_with_breaks(
     lab.run_on(NODE, "systemctl stop etcd\n");
     wait_for_step(&mut session, "Configure");
     run_step(&mut session, "Start");
-    choose_in_menu(&mut session, "Predict: one");
+    predict_in_menu(&mut session, "one");
     run_step(&mut session, "Verify");
-    choose_in_menu(&mut session, "Predict: yes");
-    hand_over(&mut session, "do the rest");
+    predict_in_menu(&mut session, "yes");
+    hand_over(&mut session, "Do the rest");
     wait(&mut session, "Your cluster is up.");
     session
 }

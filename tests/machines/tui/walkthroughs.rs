@@ -1,6 +1,12 @@
 //! The manual's walk-throughs, with the commands and files of their pages.
 
-use std::{fs, os::unix::fs::symlink};
+use std::{
+    fs,
+    os::unix::fs::symlink,
+    time::{Duration, Instant},
+};
+
+use quorate::logic::training::drill::RESTART_AFTER_SECS;
 
 use super::{
     by_hand::{F2, copy_certificates_with_f3, switch_to, wait_for_step},
@@ -8,7 +14,7 @@ use super::{
 };
 use crate::support::{
     image::{self, Content},
-    lab::Lab,
+    lab::{Lab, NODES},
     reader::{Reader, save_picture},
     releases::{VERSION, releases},
     screen::{DOWN, ESC, LEFT, RIGHT},
@@ -36,6 +42,30 @@ fn stop_the_leader(reader: &mut Reader) {
     reader.session.answer("The leader stops.", "1");
     reader.session.answer("▸ Stop ", "\r");
     reader.session.wait_for("took over, and writes work");
+}
+
+/// The student reads for `pause` before each choice.
+fn lose_the_quorum(reader: &mut Reader, pause: Duration) {
+    let read = |reader: &mut Reader, down: usize| {
+        let began = Instant::now();
+        let stopped = format!("{down} stopped by you");
+        reader.session.wait_for(&stopped);
+        reader.session.wait_until("the end of the pause", 12, |screen| {
+            assert!(screen.contains(&stopped), "{screen}");
+            began.elapsed() >= pause
+        });
+    };
+    read(reader, 1);
+    reader.choose(RIGHT, "Stop a second member");
+    read(reader, 2);
+    reader.choose(RIGHT, "Stop a third member");
+
+    reader.session.wait_for("To confirm, type ");
+    let screen = reader.session.text();
+    let name = NODES.iter().find(|node| screen.contains(&format!("To confirm, type {node}")));
+    reader.session.press(&format!("{}\r", name.expect("a name")));
+    reader.session.wait_for("no majority, so no leader");
+    read(reader, 3);
 }
 
 fn end_the_drill_and_quit(reader: &mut Reader) {
@@ -66,6 +96,14 @@ fn watch_the_sample(reader: &mut Reader, lab: &Lab) {
 }
 
 pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
+    do_the_first_lab(lab, Duration::ZERO);
+}
+
+pub(crate) fn a_beginner_who_reads_every_result_loses_the_quorum(lab: &Lab) {
+    do_the_first_lab(lab, Duration::from_secs(RESTART_AFTER_SECS + 10));
+}
+
+fn do_the_first_lab(lab: &Lab, pause: Duration) {
     let mut reader = Reader::open(lab, "docs/first-lab.md");
     watch_the_sample(&mut reader, lab);
     build_machines(&mut reader, Some("Ada Lovelace"));
@@ -88,12 +126,14 @@ pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
     reader.draw("lab-by-hand.svg", "✓ ca.pem copied");
     reader.session.press(F2);
     reader.draw("lab-menu.svg", "Back to the shell");
-    reader.choose(DOWN, "Let quorate do the rest");
+    reader.choose(DOWN, "Let quorate take over");
+    reader.choose(DOWN, "Do the rest");
     reader.session.answer("Skip required work?", "y\r");
     reader.session.wait_for(IS_UP);
     reader.draw("lab-cluster.svg", "Details");
     stop_the_leader(&mut reader);
     reader.draw("lab-drill.svg", "took over");
+    lose_the_quorum(&mut reader, pause);
     end_the_drill_and_quit(&mut reader);
 
     // A student who returns to the first step keeps the lab as it is.

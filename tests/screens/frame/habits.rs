@@ -328,8 +328,12 @@ fn repeated_enter_never_leaves_a_students_work_to_quorate() {
             model.run.course = Some(Box::new(
                 quorate::logic::training::course::Course::handout().syllabus.clone(),
             ));
-            // In the shell's menu, moving to an entry is the deliberate choice.
-            if round > 0 && model.page == PageId::Guided {
+            model.run.student = Some("Ada".to_owned());
+            // In the shell's menu, moving to an entry is the deliberate choice. So is any move
+            // after quorate has done a required step, because it asks only once.
+            let has_answered =
+                model.run.nodes.iter().all(|node| node.is_past(quorate::event::Step::Certificates));
+            if round > 0 && model.page == PageId::Guided && !has_answered {
                 dice.wander(&mut model);
             }
             for _ in 0..12 {

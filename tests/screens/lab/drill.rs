@@ -179,6 +179,22 @@ fn a_third_one_wants_its_name() {
 
 /// A failed stop is reported, and the member is restarted.
 #[test]
+fn the_question_about_the_quorum_is_withdrawn_when_a_member_returns() {
+    let mut model = third_stop_dialog();
+    let stopped = model.run.drill.as_ref().and_then(|drill| drill.stopped().next());
+    let node = stopped.expect("a stopped member").node.clone();
+    emit(&mut model, Drilled::Gap { ms: 1, waited: 1 });
+    assert!(ui_text(&model).contains("lose the quorum?"), "{}", ui_text(&model));
+
+    emit(&mut model, Drilled::Back { node, by_timer: true });
+    let screen = ui_text(&model);
+    assert!(
+        !screen.contains("lose the quorum?") && screen.contains("A member is back"),
+        "{screen}"
+    );
+}
+
+#[test]
 fn a_stop_that_fails_is_told() {
     let mut model = drill(10_100);
     let says = "icc-etcd-4 could not be stopped: it ended with status 1.".to_owned();

@@ -516,7 +516,7 @@ fn every_answer_fits_on_the_page_and_above_the_shell() {
 }
 
 #[test]
-fn a_checks_finding_is_shown_while_it_is_true_and_logged_once() {
+fn a_checks_finding_is_shown_while_it_is_true_and_is_no_mistake() {
     let mut lab = Lab::new(HEALTHY);
     lab.start(named("own-key"));
     lab.finding = Some("You stored mine/a, but the key has to begin with /mine/.");
@@ -526,9 +526,7 @@ fn a_checks_finding_is_shown_while_it_is_true_and_logged_once() {
     lab.finding = None;
     lab.pass(1);
     lab.assert_shows(&["▸ Watch it"], &["You stored"]);
-    let logged =
-        lab.log.iter().filter(|record| format!("{record:?}").contains("You stored mine/a"));
-    assert_eq!((logged.count(), lab.model.run.by_hand.mistakes.len()), (1, 1));
+    assert_eq!(lab.model.run.by_hand.mistakes, []);
 }
 
 #[test]

@@ -19,6 +19,7 @@ use super::by_hand::member;
 use crate::{HEALTHY, draw, model_at, select_entry, shared::snapshots::assert_snapshot, ui_text};
 
 const STEPS: [Step; 4] = [Step::Certificates, Step::Install, Step::Configure, Step::Start];
+const TAKE_OVER: &str = "Let quorate take over";
 
 /// Returns the effects. As in a run, what the screen records comes back to it.
 fn send(model: &mut Model, message: Msg) -> Vec<Effect> {
@@ -53,6 +54,18 @@ fn switch_to(model: &mut Model, digit: char) -> Vec<Effect> {
 fn choose(model: &mut Model, entry: &str) -> Vec<Effect> {
     press(model, KeyCode::F(2));
     select_entry(model, entry);
+    press(model, KeyCode::Enter)
+}
+
+fn choose_in_dialog(model: &mut Model, entry: &str, choice: &str) -> Vec<Effect> {
+    choose(model, entry);
+    let is_selected = |model: &Model| ui_text(model).contains(&format!("▸ {choice}"));
+    for _ in 0..model.outline().controls.len() {
+        if !is_selected(model) {
+            press(model, KeyCode::Down);
+        }
+    }
+    assert!(is_selected(model), "{}", ui_text(model));
     press(model, KeyCode::Enter)
 }
 
@@ -253,14 +266,14 @@ fn the_menu_hands_work_over_and_asks_before_it_skips_required_work() {
         nodes: (1..=count).map(member).collect(),
         step,
     };
-    for (entry, command, asks) in [
-        ("do Certificates on icc-etcd-1", until(1, Step::Certificates), false),
-        ("finish icc-etcd-1", until(1, Step::Start), false),
-        ("do Certificates on all machines", until(5, Step::Certificates), true),
-        ("do the rest", RunCommand::Go, true),
+    for (work, command, asks) in [
+        ("Do Certificates on icc-etcd-1", until(1, Step::Certificates), false),
+        ("Finish icc-etcd-1", until(1, Step::Start), false),
+        ("Do Certificates on all machines", until(5, Step::Certificates), true),
+        ("Do the rest", RunCommand::Go, true),
     ] {
         let mut model = in_shell();
-        let mut effects = choose(&mut model, &format!("Let quorate {entry}"));
+        let mut effects = choose_in_dialog(&mut model, TAKE_OVER, work);
         assert_shows(&model, "Skip required work?", asks);
         if asks {
             assert_eq!(handed_over(&effects), None);
@@ -272,6 +285,71 @@ fn the_menu_hands_work_over_and_asks_before_it_skips_required_work() {
 }
 
 #[test]
+fn on_practice_machines_only_a_student_with_a_name_is_asked() {
+    for student in [None, Some("Ada".to_owned())] {
+        let mut model = in_shell();
+        model.run.state.started.as_mut().expect("a run").practice = true;
+        model.run.student.clone_from(&student);
+        choose_in_dialog(&mut model, TAKE_OVER, "Do the rest");
+        assert_shows(&model, "Skip required work?", student.is_some());
+    }
+}
+
+#[test]
+fn a_student_who_has_skipped_a_required_step_is_not_asked_again() {
+    for (nodes_by_quorate, asks) in [(4, true), (5, false)] {
+        let mut model = in_shell();
+        for node in (6 - nodes_by_quorate..=5).map(member) {
+            let step = Step::Certificates;
+            let planned = RunEvent::Planned { node: node.clone(), step, tasks: Vec::new() };
+            receive(&mut model, planned);
+            receive(&mut model, RunEvent::StepStarted { node, step });
+        }
+        choose_in_dialog(&mut model, TAKE_OVER, "Do the rest");
+        assert_shows(&model, "Skip required work?", asks);
+    }
+}
+
+#[test]
+fn the_grid_marks_a_mistake_and_another_node_names_it() {
+    let mut model = in_shell();
+    finish(&mut model, 1, 3);
+    finish(&mut model, 2, 2);
+    let mismatch = "etcd[7]: request sent was ignored (cluster ID mismatch: remote[a]=b, local=c)";
+    print(&mut model, 1, &format!("journalctl -u etcd\n{mismatch}\n$ "));
+    assert_shows(&model, "2 ✓✓··", true);
+    assert_shows(&model, "Decide which", true);
+
+    let task = TaskId::new(Step::Configure, "settings");
+    let says = ["the token is wrong", "[mistake]"].map(str::to_owned).to_vec();
+    receive(&mut model, RunEvent::Probed { node: member(2), task, holds: false, says });
+    assert_shows(&model, "2 ✓✓✗·", true);
+    assert_shows(&model, "Decide which", false);
+    assert_shows(&model, "icc-etcd-2. Ctrl-Y 2 opens it.", true);
+}
+
+#[test]
+fn the_menu_has_its_own_title_and_at_most_eight_entries() {
+    let model = with_key(asked(), KeyCode::F(2));
+    assert_shows(&model, "╭ Menu", true);
+    assert_shows(&model, "Make your prediction", true);
+    assert!(model.outline().controls.len() <= 8);
+}
+
+#[test]
+fn a_student_returns_to_the_guided_steps_and_finds_the_shell_again() {
+    let mut model = in_shell();
+    print(&mut model, 1, "half a command");
+    let effects = choose(&mut model, "Back to the guided steps");
+    assert_eq!(model.page, PageId::Guided);
+    assert!(!effects.iter().any(|effect| matches!(effect, Effect::CloseShells)));
+
+    let effects = press(&mut model, KeyCode::Enter);
+    assert!(!effects.iter().any(|effect| matches!(effect, Effect::OpenShell { .. })));
+    assert_shows(&model, "half a command", true);
+}
+
+#[test]
 fn a_question_takes_no_digit_and_it_and_its_lesson_come_once() {
     let lesson = quorate::logic::training::lesson::lesson(Step::Install).headline;
     let mut model = asked();
@@ -279,7 +357,7 @@ fn a_question_takes_no_digit_and_it_and_its_lesson_come_once() {
     assert_shows(&model, "if you mask it", true);
     assert_shows(&model, lesson, false);
 
-    choose(&mut model, "Predict: no");
+    choose_in_dialog(&mut model, "Make your prediction", "no");
     assert_shows(&model, lesson, true);
     assert!(input(&press(&mut model, KeyCode::Enter), 1).is_some());
 
@@ -403,5 +481,5 @@ fn no_entry_moves_while_the_menu_is_open() {
     model.capabilities.refresh = true;
     finish(&mut model, 1, 1);
     assert!(model.outline().controls.starts_with(&before));
-    assert_shows(&model, "Predict: no", true);
+    assert_shows(&model, "Make your prediction", true);
 }

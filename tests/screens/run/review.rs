@@ -359,6 +359,7 @@ fn a_student_who_returns_sees_their_work_and_is_asked_before_the_rest_is_skipped
     let mut model = crate::model_at(&begun, 500);
     (model.mode, model.page) = (RunMode::Live, PageId::Run);
     model.run.course = Some(model.inputs.course.syllabus.clone().into());
+    model.run.student = Some("Ada".to_owned());
     Arc::make_mut(&mut model.lab.earlier)
         .steps
         .insert(("icc-etcd-1".parse().expect("a name"), Step::Certificates));

@@ -146,7 +146,8 @@ fn lessons_explain_every_setting() {
         let member = cluster.members.first().unwrap();
         let value = value
             .replace(&member.address.to_string(), "{address}")
-            .replace(member.name.as_str(), "{node}");
+            .replace(member.name.as_str(), "{node}")
+            .replace(&cluster.token.to_string(), "{token}");
         let line = format!("{key}=\"{value}\"");
         let found = quoted.iter().any(|quoted| match quoted.split_once('…') {
             Some((head, _)) => line.starts_with(head),

@@ -3,13 +3,17 @@
 use std::path::PathBuf;
 
 use super::{
-    Effect, LabJob, LabState, exercise::exam::ExamChoice, menu, pages::Pages, required_work,
+    Effect, LabJob, LabState,
+    exercise::exam::ExamChoice,
+    menu,
+    pages::{Pages, drill},
+    predictions, required_work,
 };
 use crate::{
     app::confirmation::{Confirmation, instruction},
     cluster::MemberName,
     event::{Step, words::list},
-    logic::training::exercise::Exercise,
+    logic::{record::prediction::AskedQuestion, training::exercise::Exercise},
     runtime::{
         engine::{DrillStep, RunCommand},
         fetch::offer::Offer,
@@ -29,6 +33,10 @@ use crate::{
 pub enum LabDialog {
     /// Confirms that a course may break the machines of the cluster with this name.
     Disposable(String),
+    /// Asks which work of a setup by hand quorate should do. Each has its label.
+    HandOver(Vec<(HandOver, String)>),
+    /// Asks for a prediction on a page whose digits belong to a shell.
+    Predict(Box<AskedQuestion>),
     /// Confirms leaving work to quorate that the student's report needs.
     SkipWork(HandOver),
     /// Confirms using the certificates that the user has copied by hand.
@@ -65,6 +73,8 @@ impl LabDialog {
     pub(crate) fn view(&self, cx: &Context, live: &Live, lab: &LabState) -> DialogView {
         match self {
             Self::Disposable(name) => DialogView::confirmation(cx, Confirmation::Disposable, name),
+            Self::HandOver(offers) => choose_work(cx, offers),
+            Self::Predict(question) => predict(question),
             Self::SkipWork(work) => skip_work(cx, work),
             Self::OtherCa(offer) => other_ca(offer),
             Self::LoseQuorum(node) => lose_quorum(node.as_str()),
@@ -84,6 +94,22 @@ impl LabDialog {
         }
     }
 
+    /// A sentence for the user, if the question's premise has changed since it was asked.
+    pub(crate) fn why_outdated(&self, cx: &Context) -> Option<&'static str> {
+        match self {
+            Self::LoseQuorum(node) if !drill::would_lose_quorum(cx, node) => {
+                Some("A member is back, so that stop would no longer cost the quorum.")
+            }
+            Self::Predict(asked) if predictions::open_about(cx, asked.step) != Some(asked) => {
+                Some(predictions::TOO_LATE)
+            }
+            Self::HandOver(_) | Self::SkipWork(_) if !cx.running() => {
+                Some("The run has ended, so no work is left for quorate.")
+            }
+            _ => None,
+        }
+    }
+
     pub(crate) fn on_answer(
         self,
         cx: &mut Context,
@@ -94,6 +120,12 @@ impl LabDialog {
     ) -> Vec<Effect> {
         match (self, answer) {
             (Self::Disposable(_), Answer::Chosen(_)) => vec![Effect::Exit(Exit::Rerun)],
+            (Self::HandOver(mut offers), Answer::Chosen(index)) => {
+                pages.by_hand.hand_over(cx, offers.swap_remove(index).0)
+            }
+            (Self::Predict(mut question), Answer::Chosen(index)) => {
+                vec![predictions::predict(question.answers.swap_remove(index))]
+            }
             (Self::SkipWork(work), Answer::Chosen(_)) => hand_over::start(cx, work),
             (Self::OtherCa(offer), Answer::Chosen(_)) => {
                 vec![Effect::Job(LabJob::AdoptCertificates(offer))]
@@ -118,12 +150,37 @@ impl LabDialog {
     }
 }
 
+fn choose_work(cx: &Context, offers: &[(HandOver, String)]) -> DialogView {
+    let skips = |work| !required_work::skipped_steps(cx, work).is_empty();
+    let choices = offers.iter().map(|(work, label)| {
+        let remark = if skips(work) { " (skips required work)" } else { "" };
+        Choice { label: format!("{label}{remark}"), ..Choice::change("Hand over") }
+    });
+    let input = Input::Choices(choices.chain([Choice::cancel()]).collect());
+    DialogView::new(
+        "What should quorate do?",
+        ["The steps that you have finished stay yours."],
+        input,
+    )
+}
+
+fn predict(question: &AskedQuestion) -> DialogView {
+    let choices = question.answers.iter().map(|answer| Choice {
+        label: answer.clone(),
+        ..Choice::new(ChoiceKind::Harmless, "Predict")
+    });
+    let input = Input::Choices(choices.chain([Choice::cancel()]).collect());
+    DialogView::new("Predict", [&question.text], input)
+        .with_status_line("A wrong prediction costs nothing.")
+}
+
 fn skip_work(cx: &Context, work: &HandOver) -> DialogView {
     let steps: Vec<_> =
         required_work::skipped_steps(cx, work).into_iter().map(Step::title).collect();
     let paragraphs = vec![
         format!("The lab requires {} by hand.", list(&steps)),
-        "If quorate does that work, your report lists it as missing.".to_owned(),
+        "If quorate does that work, your report lists it as missing. quorate asks this only once."
+            .to_owned(),
     ];
     DialogView::new("Skip required work?", paragraphs, Input::confirm("Skip it"))
         .with_status_line("The steps that you have finished stay yours.")

@@ -11,10 +11,7 @@ use crate::{
     cluster::MemberName,
     event::{By, Hint, RunEvent, TaskOutcome},
     logic::{
-        record::{
-            exercise::{ExerciseAction, ExerciseId},
-            mistake::{Mistake, Work},
-        },
+        record::exercise::{ExerciseAction, ExerciseId},
         training::{
             course::Course,
             exercise::{Exercise, Progress},
@@ -236,12 +233,7 @@ fn on_checked(
         return Vec::new();
     }
 
-    let mut effects = Vec::new();
-    if repair_shell::finding(lab).is_some() {
-        effects.extend(record_mistake(cx, lab, progress));
-    }
-    effects.extend(on_steps_passed(cx, lab, progress.passed));
-    effects
+    on_steps_passed(cx, lab, progress.passed)
 }
 
 fn fail(cx: &mut Context, lab: &mut LabState, reason: &str) {
@@ -313,15 +305,6 @@ fn run_event(id: &ExerciseId, node: &MemberName, action: &ExerciseAction) -> Run
         },
         _ => RunEvent::Unknown,
     }
-}
-
-/// Logs what a failing check has found, unless this run has it already.
-fn record_mistake(cx: &Context, lab: &LabState, progress: &Progress) -> Option<Effect> {
-    let (node, reason) = progress.finding.clone()?;
-    let name = lab.exercise.as_ref()?.record.id.name.clone();
-    let mistake = Mistake::new(node, Work::Exercise { name, step: Some(progress.passed) }, reason);
-    let is_new = !cx.run.by_hand.mistakes.contains(&mistake);
-    is_new.then(|| Effect::Send(RunCommand::Record(vec![mistake.into()])))
 }
 
 fn on_steps_passed(cx: &Context, lab: &mut LabState, passed: usize) -> Vec<Effect> {

@@ -32,6 +32,8 @@ use crate::{
 /// A smaller window shows no questions: the page needs all its rows.
 const MIN_WINDOW: (u16, u16) = (80, 24);
 
+pub(crate) const TOO_LATE: &str = "It is too late to predict: the step has begun.";
+
 const ANSWER_KEYS: &[Command] = &[Command::Member(1), Command::Member(2), Command::Member(3)];
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -207,7 +209,13 @@ pub(crate) fn shown<'a>(
     let result = result
         .filter(|prediction| prediction.observed.is_some() && prediction.question.down == down);
 
-    (result, next.filter(|next| is_visible(cx, lab, topic, next)))
+    // A stop that has not begun is no longer the predicted one once a member has returned.
+    let has_premise = |next: &&Prediction| {
+        step != Step::Drill || next.has_begun || next.question.down == down + 1
+    };
+    // The member table must not appear below a question that is about to get its verdict.
+    let next = next.filter(|next| cx.page != PageId::Cluster || !next.is_pending());
+    (result, next.filter(has_premise).filter(|next| is_visible(cx, lab, topic, next)))
 }
 
 /// An unanswered question is hidden once it is no longer due, as when a drill no longer offers its

@@ -4,7 +4,11 @@ use super::{Effect, LabDialog};
 use crate::{
     cluster::MemberName,
     event::{Intent, Step, state::NodeState},
-    logic::{run_view::node_steps::StepState, script::task_name},
+    logic::{
+        machine_kind::MachineKind,
+        run_view::{credits::Credit, node_steps::StepState},
+        script::task_name,
+    },
     ui::screen::{
         frame::{Context, HandOver, RunMode},
         run::{
@@ -48,12 +52,31 @@ pub(crate) fn skipped_steps(cx: &Context, work: &HandOver) -> Vec<Step> {
     Step::BOOTSTRAP.into_iter().filter(is_skipped).collect()
 }
 
-/// Asks first if `work` skips required steps.
+/// Whether to ask before `work`. A student who has skipped one required step has already answered.
+pub(crate) fn needs_question(cx: &Context, work: &HandOver) -> bool {
+    // Practice machines ask for a name. On others, a student may sign the report only at the end.
+    let is_visitor = cx.run.student.is_none() && cx.run.machines() == MachineKind::Practice;
+    !is_visitor && !skipped_steps(cx, work).is_empty() && !has_skipped_a_step(cx)
+}
+
+/// Whether quorate has taken a required step on all nodes, in this run or an earlier one.
+fn has_skipped_a_step(cx: &Context) -> bool {
+    let work = cx.lab_work();
+    let is_taken = |node: &MemberName, step| match work.credit(node, step) {
+        Some(credit) => credit == Credit::Quorate,
+        None => matches!(cx.run.step_state(node, step), StepState::Running | StepState::Failed),
+    };
+    Step::BOOTSTRAP.into_iter().any(|step| {
+        is_still_required(cx, step)
+            && cx.run.nodes.iter().all(|node| is_taken(&node.plan.name, step))
+    })
+}
+
 pub(crate) fn hand_over(cx: &mut Context, work: HandOver) -> Vec<Effect> {
-    if skipped_steps(cx, &work).is_empty() {
-        return hand_over::start(cx, work);
+    if needs_question(cx, &work) {
+        return vec![Effect::Ask(LabDialog::SkipWork(work))];
     }
-    vec![Effect::Ask(LabDialog::SkipWork(work))]
+    hand_over::start(cx, work)
 }
 
 /// Whether *Run all steps* on the Review page skips required work.
@@ -65,7 +88,7 @@ pub(super) fn is_skipped_by_plan(cx: &Context) -> bool {
 pub(super) fn review_hint(cx: &Context, action: ReviewAction) -> Option<&'static str> {
     let runs_all = cx.mode == RunMode::Live && action == ReviewAction::RunAll;
     (runs_all && is_skipped_by_plan(cx))
-        .then_some("This skips steps that the lab requires by hand. quorate asks once more.")
+        .then_some("This skips steps that the lab requires by hand.")
 }
 
 /// The sentence about a choice of the Guided page that does or skips required work.

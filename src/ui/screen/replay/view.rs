@@ -67,7 +67,7 @@ fn bar_symbols(replay: &State, width: usize) -> (String, String) {
     let cell =
         |ms: u64| usize::try_from(ms.min(length).saturating_mul(last) / length).unwrap_or_default();
     let current = cell(replay.position_ms);
-    let chapters: Vec<_> = replay.chapters.iter().map(|chapter| cell(chapter.ms)).collect();
+    let chapters: Vec<_> = replay.chapter_starts().map(cell).collect();
 
     let played = (0..current).map(|index| if chapters.contains(&index) { '┿' } else { '━' });
     let rest = (current + 1..width).map(|index| if chapters.contains(&index) { '┼' } else { '─' });
@@ -82,19 +82,16 @@ pub(crate) fn draw_sidebar(
     area: Rect,
     buf: &mut Buffer,
 ) {
-    let current = replay.chapter().unwrap_or_default();
+    let listed = || replay.chapters.iter().filter(|chapter| !chapter.is_repeat);
+    let begun = replay.chapters.iter().take(replay.chapter().unwrap_or_default() + 1);
+    let current = begun.filter(|chapter| !chapter.is_repeat).count().saturating_sub(1);
     let inner = Panel::inner(area);
     let width = usize::from(inner.width).saturating_sub(LEAD_WIDTH);
     let height = usize::from(inner.height);
 
     let mut rows = Vec::new();
     let mut focus = 0;
-    let nearby = replay
-        .chapters
-        .iter()
-        .enumerate()
-        .take(current + height)
-        .skip(current.saturating_sub(height));
+    let nearby = listed().enumerate().take(current + height).skip(current.saturating_sub(height));
     for (index, chapter) in nearby {
         if index == current {
             focus = rows.len();

@@ -159,6 +159,9 @@ pub(super) fn withdraw_settled(Model { cx, pages, dialogs, answers, .. }: &mut M
             Dialog::Wizard(dialog) if !dialog.is_needed(answers) => {
                 dialog.on_withdrawn(cx, answers, &mut pages.wizard);
             }
+            Dialog::Lab(dialog) if let Some(reason) = dialog.why_outdated(cx) => {
+                cx.notice = Some(reason.to_owned());
+            }
             _ => dialogs.push_back(open),
         }
     }

@@ -3,9 +3,16 @@
 //! The log records the end only once the lab's cluster is back. So an exam that is interrupted at
 //! any point is still in progress on the next visit, and can be ended again.
 
-use super::{Attempt, ExerciseJob, Phase, end_with, record, record_mistake};
+use super::{Attempt, ExerciseJob, Phase, end_with, record};
 use crate::{
-    logic::{record::exercise::ExerciseAction, training::exercise::Progress},
+    logic::{
+        record::{
+            exercise::ExerciseAction,
+            mistake::{Mistake, Work},
+        },
+        training::exercise::Progress,
+    },
+    runtime::engine::RunCommand,
     ui::screen::{
         frame::{Context, JobError},
         lab::{Effect, LabJob, LabState},
@@ -133,4 +140,13 @@ pub(super) fn on_brought_back(
         if attempt.has_passed() { ExerciseAction::DoneByHand } else { ExerciseAction::GivenUp };
     lab.awaits_check = true;
     end_with(cx, lab, &end)
+}
+
+/// Logs what a failing check has found, unless this run has it already.
+fn record_mistake(cx: &Context, lab: &LabState, progress: &Progress) -> Option<Effect> {
+    let (node, reason) = progress.finding.clone()?;
+    let name = lab.exercise.as_ref()?.record.id.name.clone();
+    let mistake = Mistake::new(node, Work::Exercise { name, step: Some(progress.passed) }, reason);
+    let is_new = !cx.run.by_hand.mistakes.contains(&mistake);
+    is_new.then(|| Effect::Send(RunCommand::Record(vec![mistake.into()])))
 }

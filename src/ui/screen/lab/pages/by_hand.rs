@@ -705,7 +705,7 @@ impl Page<LabState> for ByHand {
     }
 
     fn enter_changes_machines(&self, _: &Context, _: &LabState) -> bool {
-        !self.is_setup() || matches!(self.focus.get(), Some(MenuEntry::HandOver(_)))
+        !self.is_setup()
     }
 
     fn breadcrumbs(&self, cx: &Context, _: &LabState) -> Vec<(StepStatus, &'static str)> {

@@ -219,6 +219,10 @@ impl Page<LabState> for Drill {
         let Some(drill) = active_drill(cx) else {
             return match &cx.run.drill {
                 Some(_) => "The drill is over. All members are up again.".to_owned(),
+                None if cx.machines().may_break() => {
+                    "A stopped member stays down until you restart it, or close this window."
+                        .to_owned()
+                }
                 None if self.selected(cx, lab) == Some(DrillAction::Leave) => {
                     "To begin, choose Stop. The member restarts by itself after 60 s.".to_owned()
                 }
@@ -240,6 +244,10 @@ impl Page<LabState> for Drill {
             .min_by_key(|(_, ms)| *ms);
         match first_stopped {
             Some((member, _)) if member.starting => format!("Starting {}.", member.node),
+            Some(_) if cx.machines().may_break() => format!(
+                "Take your time. If you close this window, all members return within {} s.",
+                drill.back_s
+            ),
             Some((member, ms)) => {
                 let elapsed = cx.run_ms().saturating_sub(ms) / 1000;
                 let remaining = drill.back_s.saturating_sub(elapsed);
@@ -294,6 +302,15 @@ impl Page<LabState> for Drill {
 /// Stops a member. `typed` is the name typed to confirm the loss of the quorum.
 pub(crate) fn stop(node: MemberName, typed: Option<String>) -> Vec<Effect> {
     vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed }))]
+}
+
+/// Whether stopping `node` would still cost the quorum. A member may have returned meanwhile.
+pub(crate) fn would_lose_quorum(cx: &Context, node: &MemberName) -> bool {
+    active_drill(cx).is_some_and(|drill| {
+        let permission = may_stop(cx.run.nodes.len(), drill.stopped().count(), cx.machines());
+        permission == StopPermission::NeedsConfirmation
+            && drill.stopped().all(|member| member.node != *node)
+    })
 }
 
 pub fn has_lost_quorum(cx: &Context) -> bool {

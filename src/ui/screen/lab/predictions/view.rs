@@ -65,7 +65,7 @@ fn question_rows(prediction: &Prediction, theme: &Theme, width: usize) -> Vec<Ro
     for (number, answer) in (1..).zip(&prediction.question.answers) {
         if prediction.predicted.as_ref() == Some(answer) {
             answers.extend([" ".into(), Span::styled(format!("▸ {answer} "), theme.selected)]);
-        } else if theme.has_keys && prediction.is_open() {
+        } else if prediction.is_open() {
             widths.push(text::width(answer) + " 1  ".len());
             answers.extend([
                 Span::styled(format!(" {number}"), theme.accent),

@@ -211,5 +211,8 @@ pub(crate) fn first_sentences(
 pub(crate) fn fill_in(cx: &Context, node: &MemberName, text: &str) -> String {
     let members: Vec<_> =
         cx.run.nodes.iter().map(|member| (&member.plan.name, member.plan.address)).collect();
-    Placeholders::new(node, &members, cx.version()).fill(text)
+    // Older logs have no token.
+    let token = cx.run.started.as_ref().and_then(|started| started.token.as_ref());
+    let text = text.replace("{token}", &token.map_or_else(|| "…".to_owned(), ToString::to_string));
+    Placeholders::new(node, &members, cx.version()).fill(&text)
 }

@@ -61,6 +61,7 @@ pub(super) fn lines(cx: &Context, live: &Live, theme: &Theme, width: usize) -> V
         lines.extend(wrap(help, theme.warn));
     } else if findings.is_empty()
         && theme.has_keys
+        && !cx.is_replay()
         && let Some(advice) = advice(cx, live)
     {
         lines.extend(wrap(&advice, theme.plain));

@@ -40,7 +40,7 @@ use crate::{
 
 /// The size from which the panels have a blank column on each side, and a blank row above and below.
 const MIN_WIDTH_FOR_MARGIN: u16 = 100;
-const MIN_ROWS_FOR_MARGIN: u16 = 27;
+const MIN_ROWS_FOR_MARGIN: u16 = 26;
 const MIN_WIDTH_FOR_PICTURE: u16 = 72;
 const MIN_WIDTH_FOR_WIDE_PICTURE: u16 = 108;
 const MIN_PICTURE_ROWS: u16 = 6;
@@ -79,10 +79,9 @@ pub(crate) fn draw(
     buf: &mut Buffer,
 ) {
     let mut dashboard = Dashboard { page, cx, live, theme, buf };
-    // Measured with the menu's row, so that an export has the same margins.
     let margin = Margin::new(
         (area.width >= MIN_WIDTH_FOR_MARGIN).into(),
-        (area.height + u16::from(theme.has_keys) >= MIN_ROWS_FOR_MARGIN).into(),
+        (area.height >= MIN_ROWS_FOR_MARGIN).into(),
     );
     let area = area.inner(margin);
 

@@ -7,13 +7,13 @@ use ratatui::{
 
 use super::{
     ByHand,
-    checklist::{command_rows, first_mistake},
+    checklist::{command_rows, first_mistake, has_mistake},
     emulator::InputState,
 };
 use crate::{
     event::{Finding, Hint, Step, words::number},
     logic::{
-        findings::{Tag, Wording},
+        findings::{FindingId, Tag, Wording},
         run_view::node_steps::StepState,
         training::{
             checklist::{checklist_item, start_note},
@@ -30,6 +30,14 @@ use crate::{
 
 /// Maximum height of a step's note, in lines.
 pub(super) const NOTE_LINES: usize = 2;
+/// What a member notices of another node's outage or wrong settings.
+const PEER_PROBLEMS: [FindingId; 5] = [
+    FindingId::OtherCluster,
+    FindingId::ClusterIdMismatch,
+    FindingId::PeerUnreachable,
+    FindingId::PeerPortBlocked,
+    FindingId::PeerPortClosed,
+];
 const INDENT: &str = "  ";
 
 pub(super) fn lines(
@@ -207,7 +215,35 @@ fn with_remedy(
     message: String,
     finding: &Finding,
 ) -> String {
-    if page.hides_command(cx, lab) { message } else { format!("{message} {}", finding.remedy) }
+    match cause_on_other_node(page, cx, finding) {
+        Some(cause) => format!("{message} {cause}"),
+        None if page.hides_command(cx, lab) => message,
+        None => format!("{message} {}", finding.remedy),
+    }
+}
+
+/// Names the node whose outage or mistake explains why this member cannot work with its peers.
+fn cause_on_other_node(page: &ByHand, cx: &Context, finding: &Finding) -> Option<String> {
+    let is_about_peers = PEER_PROBLEMS.into_iter().any(|id| finding.id == id);
+    if !is_about_peers || first_mistake(page, cx).is_some() {
+        return None;
+    }
+
+    let nodes = (1..).zip(cx.run.nodes.iter().map(|node| &node.plan.name));
+    let others = || nodes.clone().filter(|(_, name)| Some(*name) != page.node.as_ref());
+    let is_silence =
+        finding.id != FindingId::OtherCluster && finding.id != FindingId::ClusterIdMismatch;
+    if is_silence
+        && let Some((_, name)) = others().find(|(_, name)| page.lacks_connection(cx, name))
+    {
+        return Some(format!("quorate cannot reach {name} either. Wait until it is back."));
+    }
+
+    let is_set_up_wrong =
+        |name| [Step::Configure, Step::Start].into_iter().any(|step| has_mistake(cx, name, step));
+    let (number, name) = others().find(|(_, name)| is_set_up_wrong(name))?;
+    let keys = if page.is_replay() { String::new() } else { format!(" Ctrl-Y {number} opens it.") };
+    Some(format!("The mistake is on {name}.{keys}"))
 }
 
 fn waiting_start(cx: &Context, theme: &Theme) -> String {

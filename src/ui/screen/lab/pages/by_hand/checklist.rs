@@ -8,6 +8,7 @@ use ratatui::{
 use super::{ByHand, wrong_setting};
 use crate::{
     base::shell_rows,
+    cluster::MemberName,
     event::{
         Step,
         state::{NodeState, TaskState},
@@ -37,6 +38,13 @@ pub(super) fn first_mistake<'a>(page: &ByHand, cx: &'a Context) -> Option<&'a Ta
     }
     let wrong = page.listed_tasks(cx).into_iter().filter(|task| is_wrong(task));
     wrong.min_by_key(|task| Feedback(&task.says).is_symptom())
+}
+
+/// Whether the user has done a task of this unfinished step wrong, on any node.
+pub(super) fn has_mistake(cx: &Context, node: &MemberName, step: Step) -> bool {
+    let mut tasks = cx.run.node(node).into_iter().flat_map(|node| &node.tasks);
+    matches!(cx.run.step_state(node, step), StepState::Open | StepState::WaitsForQuorum)
+        && tasks.any(|task| cx.run.is_planned(node, step, task) && is_wrong(task))
 }
 
 fn is_wrong(task: &TaskState) -> bool {

@@ -58,7 +58,7 @@ impl ByHand {
         } else {
             HandOver::Until { nodes, step }
         };
-        if hint == Hint::Done && !required_work::skipped_steps(cx, &work).is_empty() {
+        if hint == Hint::Done && required_work::needs_question(cx, &work) {
             return required_work::hand_over(cx, work);
         }
 

@@ -2,7 +2,7 @@
 
 use super::ByHand;
 use crate::{
-    event::{Step, state::Link},
+    event::Step,
     logic::{
         findings::{
             Diagnosis,
@@ -77,10 +77,8 @@ impl ByHand {
     /// Who the shell runs as. That changes with `sudo -i`.
     pub(super) fn user<'a>(&self, cx: &'a Context) -> &'a str {
         let opens_as_root = !cx.is_lab() || self.step().is_none();
-        match self.node(cx).map(|node| &node.link) {
-            Some(Link::Up { user, .. }) if !self.shell.has_root_prompt.unwrap_or(opens_as_root) => {
-                user
-            }
+        match self.node.as_ref().and_then(|node| cx.run.logins.get(node)) {
+            Some(user) if !self.shell.has_root_prompt.unwrap_or(opens_as_root) => user,
             _ => "root",
         }
     }

@@ -6,25 +6,25 @@ use super::{ByHand, help, mode::KeyOwner};
 use crate::{
     event::{Hint, Step, words::capitalize},
     ui::screen::{
-        frame::{Context, Controls, Focus, Form, FormView, HandOver, Overlay},
+        frame::{Context, Controls, Destination, Focus, Form, FormView, HandOver, Overlay, PageId},
         kit::{
             Command, KeyHint, RowWriter, Theme, keymap::member_keys, layout::split_bottom,
             panel::FRAME_ROWS, text::cells,
         },
-        lab::{Effect, LabState, predictions, required_work},
+        lab::{Effect, LabDialog, LabState, predictions, required_work},
         run::hand_over,
     },
 };
 
-/// An entry names its step, because the node can move on while the menu is open.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MenuEntry {
     Shell,
     Continue,
-    Predict(Step, String),
+    Predict,
     Hint,
     Lesson,
-    HandOver(HandOver),
+    HandOver,
+    Guided,
     Quit,
 }
 
@@ -33,8 +33,8 @@ impl ByHand {
         self.is_setup() && self.keys == KeyOwner::Page
     }
 
-    /// No entry moves while the menu is open: users count their key presses. The answers to a
-    /// question that arrives meanwhile go to the end.
+    /// No entry moves while the menu is open: users count their key presses. A question that
+    /// arrives meanwhile goes to the end.
     pub(super) fn update_menu(&mut self, cx: &Context, lab: &LabState) {
         if !self.has_menu() {
             return self.menu.clear();
@@ -42,7 +42,7 @@ impl ByHand {
 
         let is_new = self.menu.is_empty();
         for item in self.menu_entries(cx, lab) {
-            let is_late = matches!(item.0, MenuEntry::Predict(..) | MenuEntry::Continue);
+            let is_late = matches!(item.0, MenuEntry::Predict | MenuEntry::Continue);
             if is_new || (is_late && !self.menu.contains(&item)) {
                 self.menu.push(item);
             }
@@ -59,13 +59,8 @@ impl ByHand {
             if self.shell.ended.is_some() { "Open a new shell" } else { "Back to the shell" };
         entries.push((MenuEntry::Shell, shell.to_owned()));
 
-        if let Some(question) = self.open_question(cx) {
-            for answer in &question.answers {
-                entries.push((
-                    MenuEntry::Predict(question.step, answer.clone()),
-                    format!("Predict: {answer}"),
-                ));
-            }
+        if self.open_question(cx).is_some() {
+            entries.push((MenuEntry::Predict, "Make your prediction".to_owned()));
         }
         if let Some(hint @ (Hint::Hint | Hint::Line)) = self.next_hint(cx, lab)
             && (self.open_task(cx).is_some() || self.tasks(cx).is_empty())
@@ -75,9 +70,8 @@ impl ByHand {
         entries.push((MenuEntry::Lesson, "Explain this step".to_owned()));
 
         if !is_over {
-            for (work, label) in self.offers(cx) {
-                entries.push((MenuEntry::HandOver(work), format!("Let quorate {label}")));
-            }
+            entries.push((MenuEntry::HandOver, "Let quorate take over".to_owned()));
+            entries.push((MenuEntry::Guided, "Back to the guided steps".to_owned()));
         }
         entries.push((MenuEntry::Quit, "Quit".to_owned()));
         entries
@@ -91,40 +85,50 @@ impl ByHand {
 
         let mut offers = Vec::new();
         if step < Step::Verify && hand_over::open_nodes(cx, step).contains(node) {
-            offers.push((here(step), format!("do {} on {node}", step.title())));
+            offers.push((here(step), format!("Do {} on {node}", step.title())));
         }
         // The step that the user has just finished here may still be open on the other nodes.
         let previous = Step::BOOTSTRAP.into_iter().rfind(|other| *other < step);
         for step in previous.into_iter().chain([step]).filter(|step| step.has_tasks()) {
             let nodes = hand_over::open_nodes(cx, step);
             if nodes.iter().any(|other| other != node) {
-                let label = format!("do {} on all machines", step.title());
+                let label = format!("Do {} on all machines", step.title());
                 offers.push((HandOver::Until { nodes, step }, label));
             }
         }
         if step < Step::Start {
-            offers.push((here(Step::Start), format!("finish {node}")));
+            offers.push((here(Step::Start), format!("Finish {node}")));
         }
         if step < Step::Verify
             && required_work::skipped_steps(cx, &HandOver::Rest) == [Step::Verify]
         {
-            offers.push((HandOver::AllButVerify, "do the rest, except Verify".to_owned()));
+            offers.push((HandOver::AllButVerify, "Do the rest, except Verify".to_owned()));
         } else {
-            offers.push((HandOver::Rest, "do the rest".to_owned()));
+            offers.push((HandOver::Rest, "Do the rest".to_owned()));
         }
         offers
     }
 
+    pub(crate) fn hand_over(&mut self, cx: &mut Context, work: HandOver) -> Vec<Effect> {
+        self.shell.mistake = None;
+        required_work::hand_over(cx, work)
+    }
+
+    /// The node can move on while the menu is open.
+    fn ask_question(&self, cx: &mut Context) -> Vec<Effect> {
+        let Some(question) = self.open_question(cx) else {
+            cx.notice = Some(predictions::TOO_LATE.to_owned());
+            return Vec::new();
+        };
+        vec![Effect::Ask(LabDialog::Predict(Box::new(question.clone())))]
+    }
+
     pub(super) fn menu_status(&self, cx: &Context, lab: &LabState) -> &'static str {
         match self.focused(cx, lab) {
-            Some(MenuEntry::Predict(..)) => "A wrong prediction costs nothing.",
+            Some(MenuEntry::Predict) => "A wrong prediction costs nothing.",
             Some(MenuEntry::Hint) if cx.is_lab() => "The report notes the help that you use.",
-            Some(MenuEntry::HandOver(work))
-                if !required_work::skipped_steps(cx, &work).is_empty() =>
-            {
-                "This skips work that the lab requires by hand."
-            }
-            Some(MenuEntry::HandOver(_)) => "The steps that you have finished stay yours.",
+            Some(MenuEntry::HandOver) => "You choose next: a step, this machine, or all the rest.",
+            Some(MenuEntry::Guided) => "Your shells stay open, and you can return to them.",
             Some(MenuEntry::Quit) => "This closes the shells. You can continue another day.",
             _ => "Without function keys: Ctrl-Y opens this menu, where c is F3 and e is F4.",
         }
@@ -155,7 +159,7 @@ impl Form<LabState> for ByHand {
             return menu;
         }
         for (entry, label) in &self.menu {
-            menu = menu.entry(entry.clone(), label.as_str(), "");
+            menu = menu.entry(*entry, label.as_str(), "");
         }
 
         // Left and Right reach the nodes that have no digit.
@@ -170,22 +174,16 @@ impl Form<LabState> for ByHand {
         match entry {
             MenuEntry::Shell => self.enter_shell(cx, lab),
             MenuEntry::Continue => self.leave(cx, lab),
-            MenuEntry::Predict(step, answer) if predictions::open_about(cx, *step).is_some() => {
-                vec![predictions::predict(answer.clone())]
-            }
-            MenuEntry::HandOver(_) if !cx.running() => Vec::new(),
-            MenuEntry::Predict(..) => {
-                cx.notice = Some("It is too late to predict: the step has begun.".to_owned());
-                Vec::new()
-            }
+            MenuEntry::Predict => self.ask_question(cx),
+            MenuEntry::HandOver | MenuEntry::Guided if !cx.running() => Vec::new(),
             MenuEntry::Hint => self.hint(cx, lab),
             MenuEntry::Lesson => {
                 cx.open_overlay(Overlay::Why);
                 Vec::new()
             }
-            MenuEntry::HandOver(work) => {
-                self.shell.mistake = None;
-                required_work::hand_over(cx, work.clone())
+            MenuEntry::HandOver => vec![Effect::Ask(LabDialog::HandOver(self.offers(cx)))],
+            MenuEntry::Guided => {
+                vec![Effect::Open(Destination::BackTo { page: PageId::Guided, step: cx.step() })]
             }
             MenuEntry::Quit => self.quit(cx),
         }
@@ -196,7 +194,6 @@ impl Form<LabState> for ByHand {
     }
 }
 
-/// An open question is the menu's title.
 pub(super) fn draw(
     page: &ByHand,
     cx: &Context,
@@ -205,8 +202,7 @@ pub(super) fn draw(
     area: Rect,
     buf: &mut Buffer,
 ) {
-    let title = page.open_question(cx).map_or("Menu", |question| question.text.as_str());
-    FormView::new(page, cx, lab, theme).list_panel(&mut RowWriter::new(area, buf), title);
+    FormView::new(page, cx, lab, theme).list_panel(&mut RowWriter::new(area, buf), "Menu");
 }
 
 /// Takes the menu's rows from the bottom of `area`.

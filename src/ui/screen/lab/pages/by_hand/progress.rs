@@ -7,7 +7,7 @@ use ratatui::{
     widgets::{Clear, Widget},
 };
 
-use super::ByHand;
+use super::{ByHand, checklist::has_mistake};
 use crate::{
     cluster::MemberName,
     event::Step,
@@ -32,8 +32,9 @@ const TAB_WIDTH: usize = 8;
 const TAB_GAP: usize = 2;
 const NO_CONNECTION: &str = "no connection";
 
-fn symbol(state: StepState, theme: &Theme) -> Span<'static> {
-    match state {
+fn symbol(cx: &Context, node: &MemberName, step: Step, theme: &Theme) -> Span<'static> {
+    match cx.run.step_state(node, step) {
+        _ if has_mistake(cx, node, step) => theme.error(),
         StepState::Open => theme.muted("·"),
         StepState::Running | StepState::WaitsForQuorum => theme.running(),
         StepState::Failed => theme.error(),
@@ -73,7 +74,7 @@ pub(super) fn draw_tabs(
         if page.lacks_connection(cx, name) {
             tab.push_span(Span::styled(lost_label, theme.warn));
         } else {
-            tab.extend(STEPS.map(|step| symbol(cx.run.step_state(name, step), theme)));
+            tab.extend(STEPS.map(|step| symbol(cx, name, step, theme)));
         }
         tab.push_span(" ");
         if name == selected {
@@ -113,8 +114,8 @@ pub(super) fn draw_panels(
         if page.lacks_connection(cx, node) && step == open.unwrap_or(Step::Start) {
             return Span::styled(format!("! {NO_CONNECTION}"), theme.warn).into();
         }
-        let state = cx.run.step_state(node, step);
-        let (text, style) = match state {
+        let (text, style) = match cx.run.step_state(node, step) {
+            _ if has_mistake(cx, node, step) => ("has a mistake", theme.bad),
             StepState::Open if (node, step) == (selected, current) => {
                 return Line::from(Span::styled("▸ you are here", theme.accent));
             }
@@ -124,7 +125,7 @@ pub(super) fn draw_panels(
             StepState::Failed => ("failed", theme.bad),
             StepState::Done => (work.credit(node, step).map_or("done", Credit::label), theme.plain),
         };
-        Line::from(vec![symbol(state, theme), Span::styled(format!(" {text}"), style)])
+        Line::from(vec![symbol(cx, node, step, theme), Span::styled(format!(" {text}"), style)])
     };
     for (index, step) in STEPS.into_iter().enumerate() {
         let panel;

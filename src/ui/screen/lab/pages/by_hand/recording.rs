@@ -98,6 +98,7 @@ impl ByHand {
             rows: Vec::new(),
             purpose: None,
             is_full_screen: false,
+            window: None,
         }))
     }
 
@@ -108,19 +109,19 @@ impl ByHand {
             return None;
         }
         let Some((last, at)) = &self.recording.as_ref()?.last else { return Some(Duration::ZERO) };
-        (*last != self.capture(lab)?).then(|| (*at + MIN_INTERVAL).saturating_sub(cx.now))
+        (*last != self.capture(cx, lab)?).then(|| (*at + MIN_INTERVAL).saturating_sub(cx.now))
     }
 
     pub(crate) fn record_if_due(&mut self, cx: &Context, lab: &LabState) -> Option<Effect> {
         if !self.recording_due_in(cx, lab)?.is_zero() {
             return None;
         }
-        let screen = self.capture(lab)?;
+        let screen = self.capture(cx, lab)?;
         self.recording = Some(Recording { last: Some((screen.clone(), cx.now)) });
         Some(record(screen))
     }
 
-    fn capture(&self, lab: &LabState) -> Option<Detail> {
+    fn capture(&self, cx: &Context, lab: &LabState) -> Option<Detail> {
         let exercise = lab.shell.as_ref().map(|shell| ShellPurpose::Exercise(shell.progress()));
         let purpose = self.step().map(|step| ShellPurpose::Step { step }).or(exercise);
         Some(Detail::ShellScreen {
@@ -128,6 +129,7 @@ impl ByHand {
             rows: self.shell.terminal.redacted_rows(&self.shell.sudo_password),
             purpose,
             is_full_screen: self.shell.terminal.is_full_screen(),
+            window: Some(cx.window),
         })
     }
 

@@ -1,5 +1,5 @@
 //! The predictions and lessons of a setup by hand. Each appears once, below the checklist, and
-//! takes no keys: the menu has a question's answers.
+//! takes no keys: the menu leads to a question's answers.
 
 use std::collections::BTreeSet;
 
@@ -19,6 +19,9 @@ use crate::{
 
 /// The length of a lesson's beginning, in cells. The menu leads to the rest.
 const LESSON_CELLS: usize = 210;
+
+/// With fewer rows, a result and the next question are both shortened, for the checklist's sake.
+const ROWS_FOR_RESULT_AND_QUESTION: usize = 10;
 
 /// The steps whose texts the user has had on the screen.
 #[derive(Debug, Default)]
@@ -89,10 +92,13 @@ pub(super) fn paragraphs(
         return paragraphs;
     }
 
+    let is_crowded = height < ROWS_FOR_RESULT_AND_QUESTION
+        && page.unread_result(cx).is_some()
+        && page.open_question(cx).is_some();
     if let Some(result) = page.unread_result(cx) {
         let question = wrapped(&result.question.text, theme.dim, width);
         let verdict = predictions::view::result_lines(cx, result, theme, width);
-        let has_room = question.len() + verdict.len() <= height;
+        let has_room = !is_crowded && question.len() + verdict.len() <= height;
         paragraphs.push(if has_room { [question, verdict].concat() } else { verdict });
     }
     let rows_left = height.saturating_sub(paragraphs.concat().len());
@@ -105,8 +111,8 @@ pub(super) fn paragraphs(
         let badge = theme.badge("PREDICT", theme.busy);
         let mut lines = vec![Line::from(vec![badge.clone(), theme.muted(keys)])];
         lines.extend(wrapped(&question.text, theme.strong, width));
-        if lines.len() > rows_left {
-            // The menu has the whole question.
+        if is_crowded || lines.len() > rows_left {
+            // The menu leads to the whole question.
             let key = theme.muted(" F2 ");
             let text = text::fit(&question.text, width.saturating_sub(badge.width() + key.width()));
             lines = vec![Line::from(vec![badge, key, Span::styled(text, theme.strong)])];

@@ -27,8 +27,7 @@ const MAX_NAME_WIDTH: usize = 13;
 pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let step = page.step(cx);
     let choices = page.choices(cx);
-    let shows_progress = choices.is_empty() && page.is_running(cx);
-    if shows_progress || !theme.has_keys {
+    if choices.is_empty() && page.is_running(cx) {
         return progress::draw_setup(cx, theme, step, Some(step), area, buf);
     }
 

@@ -62,7 +62,7 @@ fn setting_lines(
 
     let mut lines =
         vec![row("name", state.text(Setting::Name), &format!(", saved in {}", state.folder()))];
-    if !state.field(Setting::Token).is_suggestion() && !cx.is_replay() {
+    if !state.field(Setting::Token).is_suggestion() && !cx.is_recorded() {
         lines.push(row("token", state.text(Setting::Token), ""));
     }
 

@@ -56,8 +56,7 @@ pub(crate) fn draw(
         return writer.line("   Asking the members for their current state.");
     }
 
-    let entries =
-        if theme.has_keys { page.controls(cx, live).outline.entries().count() } else { 0 };
+    let entries = page.controls(cx, live).outline.entries().count();
     let list_rows = if entries == 0 { 0 } else { entries + usize::from(FRAME_ROWS) };
     let max_rows = writer.rows_left().saturating_sub(list_rows + usize::from(FRAME_ROWS));
     draw_problem(&page.failure, cx, live, theme, max_rows, &mut writer);
