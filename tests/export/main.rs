@@ -110,6 +110,31 @@ fn the_same_log_gives_the_same_bytes() {
 }
 
 #[test]
+fn the_default_size_is_that_of_the_recorded_shells() {
+    let size = |log: &str, more: &[&str]| {
+        let (_dir, cast) = exported(log, "a.cast", &[&["--to", "install"], more].concat());
+        let cast = read(&cast);
+        let header: serde_json::Value =
+            serde_json::from_str(cast.lines().next().expect("a header")).expect("JSON");
+        format!("{}x{}", header["width"], header["height"])
+    };
+    let shell = r#""is":"shell_screen","#;
+    let demo = read(&root().join("assets/demo/run.ndjson"));
+    let dir = tempfile::tempdir().expect("a folder");
+    let with_window = |window: &str| {
+        let log = dir.path().join(window);
+        let text = demo.replacen(shell, &format!(r#"{shell}"window":[{window}],"#), 1);
+        std::fs::write(&log, text).expect("written");
+        log.display().to_string()
+    };
+
+    assert_eq!(size(HEALTHY, &[]), "80x24");
+    assert_eq!(size(&with_window("120,36"), &[]), "120x36");
+    assert_eq!(size(&with_window("120,36"), &["--size", "100x30"]), "100x30");
+    assert_eq!(size(&with_window("40,10"), &[]), "60x16");
+}
+
+#[test]
 fn existing_files_are_not_overwritten() {
     let (_dir, out) = exported(HEALTHY, "a.svg", &[]);
     std::fs::write(&out, "mine").expect("written");
