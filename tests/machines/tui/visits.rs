@@ -78,7 +78,7 @@ fn set_up_with_breaks(
     wait(&mut session, "F3 type it");
     let farewell = quit(session, &format!("{F2}q"));
     assert!(farewell.contains("Setup of practice ended"), "{farewell}");
-    assert!(farewell.contains("what you did by hand on icc-etcd-1"), "{farewell}");
+    assert!(farewell.contains("whatever you changed by hand on icc-etcd-1"), "{farewell}");
 
     let mut session = resume();
     lab.run_on(NODE, "systemctl stop etcd\n");

@@ -153,7 +153,7 @@ pub fn describe_changes(cx: &Context) -> String {
     let by_hand: BTreeSet<_> = run.by_hand.checklists().map(|(node, _)| node).collect();
     let is_all_by_hand = !run.went || (run.changes.is_empty() && run.changed_steps().is_empty());
     if is_all_by_hand && !by_hand.is_empty() {
-        return format!("what you did by hand on {}.", list(&Vec::from_iter(by_hand)));
+        return format!("whatever you changed by hand on {}.", list(&Vec::from_iter(by_hand)));
     }
     if !run.may_have_changed_nodes() {
         return "nothing. Only read-only commands ran.".to_owned();
