@@ -12,16 +12,17 @@ use zeroize::Zeroizing;
 /// The script becomes a function body. A shell parses the whole function before running it, so a
 /// script truncated in transfer does nothing.
 ///
-/// Without `secure_path`, sudo keeps the user's `PATH`, which may lack root's programs. From Ubuntu
-/// 24.04 on, needrestart would restart other services after each call of apt.
+/// Without `secure_path`, sudo keeps the user's `PATH`, which may lack root's programs. They are added
+/// only once, because Linux starts no program with a variable over 128 KiB. From Ubuntu 24.04 on,
+/// needrestart would restart other services after each call of apt.
 ///
 /// A shell's first script drops the node's own variables for etcd, systemctl and grep. A proxy stays
 /// for downloads only: Go's programs, such as etcdctl, read `NO_PROXY` first, while apt, curl and wget
 /// read `no_proxy`.
 pub const PROLOGUE: &str = "\
 set -u; export LC_ALL=C NEEDRESTART_SUSPEND=1; umask 077
-export PATH=\"${PATH:+$PATH:}/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\"
 [ -n \"${is_clean-}\" ] || {
+  export PATH=\"${PATH:+$PATH:}/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\"
   unset POSIXLY_CORRECT $(env | sed -nE 's/^((ETCD|SYSTEMD_|GREP_)[A-Z0-9_]*)=.*/\\1/p')
   export no_proxy=\"${no_proxy:-${NO_PROXY:-invalid}}\" NO_PROXY='*'; is_clean=yes
 }
@@ -259,6 +260,15 @@ mod tests {
             assert!(err.ends_with("<1::0>"), "{text}: {err}");
             assert!(out.contains(":3><1") || out.contains(":0><1"), "{text}: {out}");
         }
+    }
+
+    #[test]
+    fn the_environment_does_not_grow_with_each_script() {
+        let (out, _) = sh(&frames(&["env"; 3]));
+        let outputs: Vec<_> = out.split(":0>").filter_map(|text| text.split_once(':')).collect();
+        let [(_, first), _, (_, last)] = outputs[..] else { panic!("{out}") };
+        assert!(first.contains(":/usr/sbin:"), "{first}");
+        assert_eq!(first, last);
     }
 
     #[test]
