@@ -80,12 +80,22 @@ pub fn is_possible(request: &Request, known: Option<&KnownCluster>) -> bool {
 /// Whether the node is or was a member of the file's cluster, or of another one of quorate's.
 pub fn is_known_member(cluster: &Cluster, facts: &Facts) -> bool {
     let has_joined = env_file::value(facts, "ETCD_INITIAL_CLUSTER_STATE") == Some("existing");
-    let is_configured = facts.was_set_up() || has_token(cluster, facts);
+    let is_configured =
+        facts.was_set_up() || (has_token(cluster, facts) && !may_have_keys_without_tls(facts));
     (is_configured && (facts.data.is_some() || has_joined))
         || facts.tls_move.is_some()
         || facts.restored.is_some()
         || facts.is_in_exam
         || facts.owner().is_some_and(|(_, id)| id == Identity::predict(cluster).cluster)
+}
+
+/// A guide's token can equal the file's. Such a member would not find its peers if it were started
+/// with TLS, because its data has their old URLs. Once it runs, the planner sees that.
+fn may_have_keys_without_tls(facts: &Facts) -> bool {
+    let peer_url = env_file::value(facts, "ETCD_INITIAL_ADVERTISE_PEER_URLS");
+    facts.process.is_none()
+        && peer_url.is_some_and(|url| url.starts_with("http:"))
+        && !facts.queries.attempt.found().is_some_and(|attempt| attempt.content.is_unused())
 }
 
 impl EarlierAttempt {
