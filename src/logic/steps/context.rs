@@ -69,6 +69,14 @@ impl<'a> NodeContext<'a> {
         self.is_member() && facts.process.is_some() && (facts.is_foreign() || facts.lacks_tls())
     }
 
+    /// Whether the node has someone else's member, which is down.
+    pub fn has_stopped_foreign_member(&self) -> bool {
+        let facts = self.facts;
+        let has_other_tls =
+            facts.queries.service.found().is_some_and(|service| !service.etcd.has_standard_tls());
+        self.is_member() && facts.process.is_none() && !facts.was_set_up() && has_other_tls
+    }
+
     /// The folder that a takeover lets the user etcd pass through. An etcd that runs as root creates
     /// the parent of its data directory for root alone. Any other folder may be closed for a reason.
     pub fn folder_to_open(&self) -> Option<&ClosedFolder> {

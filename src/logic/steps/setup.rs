@@ -17,7 +17,7 @@ pub fn setup_tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
             reset::tasks(&NodeContext { cluster, ..*node })
         }
         // The step's own probes would list each of quorate's files as missing.
-        _ if node.awaits_takeover() => {
+        _ if node.awaits_takeover() || node.has_stopped_foreign_member() => {
             let script = Script::new("echo 'not managed by quorate yet'; exit 1\n");
             let title = "Leave it to its owner";
             vec![Task::new(step, task_name::UNMANAGED, title, script.clone(), script)]

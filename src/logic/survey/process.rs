@@ -164,7 +164,7 @@ impl Process {
     }
 
     /// Whether it has its certificate where quorate puts it, and asks clients for theirs.
-    pub(super) fn has_standard_tls(&self) -> bool {
+    pub(crate) fn has_standard_tls(&self) -> bool {
         let keys = ["ETCD_CERT_FILE", "ETCD_PEER_CERT_FILE"];
         keys.iter().all(|key| self.setting(key) == Some(layout::CERT))
             && self.is_on("ETCD_CLIENT_CERT_AUTH")
