@@ -321,8 +321,10 @@ fn obtain(
         Err(error) => error,
     };
 
-    // quorate's own CA has its key somewhere, and the advice is to fetch it.
-    let has_no_issuer = matches!(&error, BadAuthority::NoKey { ca, .. } if !ca_key::is_own(ca));
+    // quorate's own CA has its key somewhere, and the advice is to fetch it. In a lab, the teacher
+    // may have that key.
+    let has_no_issuer =
+        matches!(&error, BadAuthority::NoKey { ca, .. } if loaded.is_lab || !ca_key::is_own(ca));
     let members_pair = members_pair(loaded).filter(|_| has_no_issuer);
     let shared = credentials::Request { spare: members_pair.clone(), ..wanted }.obtain().ok();
     match shared {
