@@ -222,6 +222,17 @@ fn what_changes_in_an_existing_cluster_comes_first() {
 }
 
 #[test]
+fn a_change_that_is_longer_than_the_panel_shows_its_beginning() {
+    let mut model = review(HEALTHY, numbered(|_| ()));
+    let long = |n| format!("Start icc-etcd-{n}: {}", "another setting, ".repeat(200));
+    let seen = RunEvent::Seen { what: Observation::Changes { changes: vec![long(1), long(2)] } };
+    let ms = model.run.ms;
+    update(&mut model, Msg::Run(Box::new(Record::new(ms, seen))));
+    crate::assert_shows(&model, "1. Start icc-etcd-1");
+    crate::assert_shows(&model, "2. Start icc-etcd-2");
+}
+
+#[test]
 fn cleaning_a_full_disk_is_in_the_review() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
     let node = "icc-etcd-3".parse().expect("a name");

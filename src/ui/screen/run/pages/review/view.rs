@@ -278,7 +278,13 @@ fn numbered_changes(
     let total = cx.run.changes.len();
     for (row, number) in cx.run.changes.rows().iter().zip(1..) {
         let label = Span::styled(format!("{number:>2}. "), theme.accent);
-        let change = hanging(label, &row.change.to_string(), width);
+        let whole = row.change.to_string();
+        let mut change = hanging(label.clone(), &whole, width);
+        // A change that would fill the panel alone gets one row.
+        if change.len() + usize::from(total > 1) > max_rows {
+            let beginning = text::fit(&whole, width.saturating_sub(label.width()));
+            change = vec![Line::from(vec![label, beginning.into()])];
+        }
         if lines.len() + change.len() + usize::from(number < total) > max_rows {
             lines.push(format!("    … and {} more; w lists them all", total + 1 - number).into());
             break;
