@@ -12,6 +12,7 @@ use tempfile::TempDir;
 use super::{
     checklist::{follow_checklist, is_over, shown_step, type_next_command},
     guided::inspector,
+    terminal::PAGE_DOWN,
 };
 use crate::{
     shared::session::{Session, TIMEOUT},
@@ -316,7 +317,7 @@ fn edit_starter_file(session: &mut Session) {
     session.wait_longer("etcd.default has __IP__ __NAME__ __STATE__", STEP_TIMEOUT_FACTOR);
     session.press("nano etcd.default\r");
     session.wait_for(r#"ETCD_NAME="__NAME__""#);
-    session.wait_for("# STATE: new if all members start together");
+    session.answer("# STATE: new if all members start together", PAGE_DOWN);
     session.answer(r#"ETCD_INITIAL_CLUSTER_STATE="__STATE__""#, "\x18");
     session.wait_until_gone("GNU nano");
     wait_for_prompt(session);

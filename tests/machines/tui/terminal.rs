@@ -18,7 +18,7 @@ use crate::{
 
 const NODE: &str = "icc-etcd-1";
 const PAGE_UP: &str = "\x1b[5~";
-const PAGE_DOWN: &str = "\x1b[6~";
+pub(super) const PAGE_DOWN: &str = "\x1b[6~";
 const CTRL_Y: &str = "\x19";
 const TAG: &str = "<%=  %>";
 
