@@ -197,7 +197,7 @@ fn other_ca(found: &Offer) -> DialogView {
 
 fn lose_quorum(name: &str) -> DialogView {
     let cost = "No write will succeed until one is back. Local reads, which ask only one member, \
-                still work. No data is lost, and a timer restarts each member.";
+                still work. No data is lost, and all members return when the drill ends.";
     let input = Input::Name { name: name.to_owned(), action: "stop it" };
     DialogView::new("Stop another member and lose the quorum?", [cost, &instruction(name)], input)
         .with_status_line("Type the name and press Enter. Esc leaves it running.")
