@@ -5,6 +5,12 @@
 
 use itertools::Itertools;
 
+use crate::{
+    cluster::MemberName,
+    event::{Step, state::TaskState},
+    logic::run_view::{RunView, node_steps::StepState},
+};
+
 /// On a line of its own: the user did the task, and did it wrong.
 const MISTAKE: &str = "[mistake]";
 /// On a line of its own: the mistake follows from wrong settings.
@@ -197,6 +203,18 @@ fn describe_url_difference(mut actual: &str, mut expected: &str) -> String {
     }
 
     format!("{actual} should be {expected}")
+}
+
+/// Whether the user has done the task wrong, and not corrected it yet.
+pub fn is_wrong(task: &TaskState) -> bool {
+    !task.holds && Feedback(&task.says).is_wrong()
+}
+
+/// Whether the user has done a task of this unfinished step wrong.
+pub fn has_mistake(run: &RunView, node: &MemberName, step: Step) -> bool {
+    let mut tasks = run.node(node).into_iter().flat_map(|node| &node.tasks);
+    matches!(run.step_state(node, step), StepState::Open | StepState::WaitsForQuorum)
+        && tasks.any(|task| run.is_planned(node, step, task) && is_wrong(task))
 }
 
 #[cfg(test)]

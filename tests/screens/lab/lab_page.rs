@@ -326,6 +326,23 @@ fn the_grid_marks_a_mistake_and_another_node_names_it() {
     assert_shows(&model, "2 ✓✓✗·", true);
     assert_shows(&model, "Decide which", false);
     assert_shows(&model, "icc-etcd-2. Ctrl-Y 2 opens it.", true);
+
+    choose(&mut model, "Back to the guided steps");
+    assert_eq!(ui_text(&model).matches("✗ mistake").count(), 1, "{}", ui_text(&model));
+}
+
+#[test]
+fn a_number_selects_an_answer_but_no_work_for_quorate() {
+    let mut model = asked();
+    choose(&mut model, "Make your prediction");
+    press(&mut model, KeyCode::Char('2'));
+    assert_shows(&model, "▸ no", true);
+
+    let mut model = asked();
+    choose(&mut model, "Let quorate take over");
+    let selected = model.outline().focus;
+    press(&mut model, KeyCode::Char('2'));
+    assert_eq!(model.outline().focus, selected);
 }
 
 #[test]

@@ -6,6 +6,7 @@ use std::{mem::take, time::Duration};
 use super::{keys, on_command, pager, paste};
 use crate::ui::screen::{
     Model, PageId,
+    frame::dialog::ChoiceKind,
     kit::{
         Command,
         keymap::command_for_char,
@@ -65,10 +66,10 @@ fn run_as_command(model: &mut Model, outline: &Outline, ch: char) -> Option<Vec<
 
     let Some(command) = command_for_char(ch).filter(|command| model.accepts(*command)) else {
         let is_in_list = outline.focused().is_some_and(Control::is_entry);
-        if !is_in_list || !model.dialogs.is_empty() || model.overlay.is_some() {
+        let position = usize::try_from(ch.to_digit(10)?).ok()?.checked_sub(1)?;
+        if !is_in_list || !may_select_by_number(model, position) {
             return None;
         }
-        let position = usize::try_from(ch.to_digit(10)?).ok()?.checked_sub(1)?;
         let (index, _) = outline.entries().nth(position).filter(|(_, title)| !title.is_empty())?;
         return Some(keys::focus_at(model, index));
     };
@@ -84,6 +85,16 @@ fn run_as_command(model: &mut Model, outline: &Outline, ch: char) -> Option<Vec<
         model.word = Word::default();
     }
     Some(effects)
+}
+
+/// In a dialog, a stray digit must not select a choice that changes something.
+fn may_select_by_number(model: &Model, position: usize) -> bool {
+    match model.dialog() {
+        Some((_, view)) => {
+            view.choices().get(position).is_some_and(|choice| choice.kind == ChoiceKind::Harmless)
+        }
+        None => model.overlay.is_none(),
+    }
 }
 
 /// Whether `command` has to wait: it cannot be undone, and its letter may well begin a word.

@@ -7,7 +7,7 @@ use ratatui::{
 
 use super::{
     ByHand,
-    checklist::{command_rows, first_mistake, has_mistake},
+    checklist::{command_rows, first_mistake},
     emulator::InputState,
 };
 use crate::{
@@ -18,6 +18,7 @@ use crate::{
         training::{
             checklist::{checklist_item, start_note},
             feedback::Feedback,
+            feedback::has_mistake,
             lesson::Block,
         },
     },
@@ -239,8 +240,9 @@ fn cause_on_other_node(page: &ByHand, cx: &Context, finding: &Finding) -> Option
         return Some(format!("quorate cannot reach {name} either. Wait until it is back."));
     }
 
-    let is_set_up_wrong =
-        |name| [Step::Configure, Step::Start].into_iter().any(|step| has_mistake(cx, name, step));
+    let is_set_up_wrong = |name| {
+        [Step::Configure, Step::Start].into_iter().any(|step| has_mistake(&cx.run, name, step))
+    };
     let (number, name) = others().find(|(_, name)| is_set_up_wrong(name))?;
     let keys = if page.is_replay() { String::new() } else { format!(" Ctrl-Y {number} opens it.") };
     Some(format!("The mistake is on {name}.{keys}"))

@@ -8,7 +8,6 @@ use ratatui::{
 use super::{ByHand, wrong_setting};
 use crate::{
     base::shell_rows,
-    cluster::MemberName,
     event::{
         Step,
         state::{NodeState, TaskState},
@@ -17,7 +16,10 @@ use crate::{
         findings::placeholder,
         run_view::node_steps::StepState,
         script::task_name,
-        training::{checklist::checklist_item, feedback::Feedback},
+        training::{
+            checklist::checklist_item,
+            feedback::{Feedback, is_wrong},
+        },
     },
     ui::screen::{
         frame::Context,
@@ -38,17 +40,6 @@ pub(super) fn first_mistake<'a>(page: &ByHand, cx: &'a Context) -> Option<&'a Ta
     }
     let wrong = page.listed_tasks(cx).into_iter().filter(|task| is_wrong(task));
     wrong.min_by_key(|task| Feedback(&task.says).is_symptom())
-}
-
-/// Whether the user has done a task of this unfinished step wrong, on any node.
-pub(super) fn has_mistake(cx: &Context, node: &MemberName, step: Step) -> bool {
-    let mut tasks = cx.run.node(node).into_iter().flat_map(|node| &node.tasks);
-    matches!(cx.run.step_state(node, step), StepState::Open | StepState::WaitsForQuorum)
-        && tasks.any(|task| cx.run.is_planned(node, step, task) && is_wrong(task))
-}
-
-fn is_wrong(task: &TaskState) -> bool {
-    !task.holds && Feedback(&task.says).is_wrong()
 }
 
 /// If the rows do not fit into `height`, the first mistake and the open tasks matter most.

@@ -7,11 +7,12 @@ use ratatui::{
     widgets::{Clear, Widget},
 };
 
-use super::{ByHand, checklist::has_mistake};
+use super::ByHand;
 use crate::{
     cluster::MemberName,
     event::Step,
     logic::run_view::{credits::Credit, node_steps::StepState},
+    logic::training::feedback::has_mistake,
     ui::screen::{
         frame::{Context, mouse::Target, names},
         kit::{
@@ -34,7 +35,7 @@ const NO_CONNECTION: &str = "no connection";
 
 fn symbol(cx: &Context, node: &MemberName, step: Step, theme: &Theme) -> Span<'static> {
     match cx.run.step_state(node, step) {
-        _ if has_mistake(cx, node, step) => theme.error(),
+        _ if has_mistake(&cx.run, node, step) => theme.error(),
         StepState::Open => theme.muted("·"),
         StepState::Running | StepState::WaitsForQuorum => theme.running(),
         StepState::Failed => theme.error(),
@@ -115,7 +116,7 @@ pub(super) fn draw_panels(
             return Span::styled(format!("! {NO_CONNECTION}"), theme.warn).into();
         }
         let (text, style) = match cx.run.step_state(node, step) {
-            _ if has_mistake(cx, node, step) => ("has a mistake", theme.bad),
+            _ if has_mistake(&cx.run, node, step) => ("has a mistake", theme.bad),
             StepState::Open if (node, step) == (selected, current) => {
                 return Line::from(Span::styled("▸ you are here", theme.accent));
             }

@@ -13,6 +13,7 @@ use crate::{
     logic::{
         record::guidance::ManualMode,
         script::{layout::ENV_FILE, task_name},
+        training::feedback::has_mistake,
     },
     ui::screen::{
         frame::Context,
@@ -53,6 +54,11 @@ impl Cells<'_> {
         }
 
         match node.outcome(self.step) {
+            None if self.cx.run.is_followed
+                && has_mistake(&self.cx.run, &node.plan.name, self.step) =>
+            {
+                self.line(theme.error(), &["has a mistake", "mistake"]).into()
+            }
             None if node.step == Some(self.step) => self.begun(node),
             None => self.pending(node).style(theme.dim).into(),
             Some(StepOutcome::Done | StepOutcome::Unchanged) => self.finished(node),
