@@ -1,5 +1,6 @@
 //! Turns the IDs, variants and placeholders in `assets/findings` into the types that
-//! `src/logic/findings/key.rs` describes.
+//! `src/logic/findings/key.rs` describes. Unlike a struct for each finding, a constant lets code
+//! choose a key and fill it in one place, and lets the log keep values that only decisions read.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

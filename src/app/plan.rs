@@ -49,7 +49,8 @@ pub(crate) enum PlanError {
 pub(crate) struct PlanFiles {
     /// `None` if a file does not exist yet.
     vault: Option<Arc<Vault>>,
-    /// Certificates with the cluster file's extra names, which are not written yet.
+    /// Certificates with the cluster file's extra names, which are not written yet. Without the CA's
+    /// key, missing names are only a warning, because they must not block a repair.
     pub renewal: Option<Renewal>,
     pub node_files: BTreeMap<MemberName, NodeFiles>,
     /// What the first missing file is, and its path. `node_files` then has placeholders.

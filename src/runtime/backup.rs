@@ -1,6 +1,9 @@
 //! Backups on this computer: takes, verifies, lists and rehearses snapshots.
 //!
 //! None of this changes the cluster. A restore does, so it is a request to the planner.
+//!
+//! quorate reads a snapshot's revision and members itself, because `etcdutl snapshot status`
+//! accepts damaged files, and this computer may have no etcd.
 
 mod checksum;
 mod error;

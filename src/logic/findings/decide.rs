@@ -2,6 +2,10 @@
 //!
 //! No other module removes a finding or changes its severity. Most rules are in the catalog. Those
 //! that need more than two keys are functions in the submodule of their [`Occasion`].
+//!
+//! A hidden finding still explains others, so the order of the rules does not matter. Each rule
+//! names its occasions, because the same key can be a symptom in Preflight, and news at the end of
+//! the run.
 
 mod merge;
 mod preflight;

@@ -2,6 +2,11 @@
 //!
 //! The old cluster and the new one have the same data, so either can be kept until one of them
 //! stores a write. The choice depends only on the progress that the nodes have recorded.
+//!
+//! The old cluster comes back unless the new one may have stored a write, because the clients
+//! without TLS still work with it. The snapshot is taken once all members have stopped, so the plan
+//! has no checksum for it. etcd verifies the file, and each node refuses a copy that is older than
+//! its own data.
 
 use super::{
     change::{Change, ChangeKind},

@@ -1,4 +1,9 @@
 //! Disaster recovery: the member with the newest data continues alone.
+//!
+//! That member first starts as usual, and so finds the others if they have a quorum where quorate
+//! does not look. It then restores its own data, because only a restore can raise the revision.
+//! That would drop the keys of the v2 API, so it is skipped if the API is on. If etcd refuses all
+//! data, the restore is the only way to recover: it needs the database, but not the log.
 
 use super::{
     Assignment, NodeContext,

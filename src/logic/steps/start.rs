@@ -7,6 +7,9 @@
 //! `server/etcdserver/cluster_util.go`, `isMemberBootstrapped`). etcd listens before it can
 //! respond, so five members started at once wait up to four seconds for each other. To avoid that,
 //! the others wait until the member that they ask first can respond.
+//!
+//! The start task keeps its own quorum check. An exported script has no planner, and a stopped
+//! member may come up just before its start.
 
 pub mod restart_guard;
 

@@ -1,4 +1,7 @@
 //! A read-only follow-up to the survey, for a node on which etcd has run before the first setup.
+//!
+//! An earlier attempt is judged by its write-ahead log, because it often has no quorum to answer a
+//! request. The log is read again after the stop: only then can no client write.
 
 use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 

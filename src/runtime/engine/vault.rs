@@ -1,4 +1,7 @@
 //! Holds certificates, keys and files copied from peers in memory during a run.
+//!
+//! The members keep an old CA only for an application that `connect` has just found them to accept.
+//! Any other record may be stale, and would bring back a CA that was dropped on purpose.
 
 pub(crate) mod archives;
 pub(crate) mod key_gaps;

@@ -1,4 +1,6 @@
 //! The applications that `quorate connect` has written files for, in a file beside the cluster file.
+//!
+//! The file has their expiry dates, because a folder with a key is often deleted once it is copied.
 
 use std::{
     io,

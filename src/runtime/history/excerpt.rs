@@ -1,4 +1,6 @@
 //! Selects what a replay or an export shows: the narrated chapters between two moments. Pure.
+//!
+//! A cut removes time, not events, because a frame needs every event before it.
 
 use std::ops::Range;
 

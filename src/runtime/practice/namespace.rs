@@ -2,6 +2,10 @@
 //!
 //! quorate runs itself again inside them, as it otherwise does through sudo. There, the user is
 //! root, and the machines' other users are the user's subordinate IDs (subuid(5)).
+//!
+//! Only the boot differs: `unshare` and a short script replace systemd-nspawn, which expects real
+//! root. The wizard stays outside the namespace, and gets its sockets from a process inside, so it
+//! reaches both practice machines and real servers.
 
 use std::{env, fs, path::Path, process::Command, sync::LazyLock};
 

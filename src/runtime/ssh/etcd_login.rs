@@ -2,6 +2,9 @@
 //!
 //! They are used only once etcd has denied a request. A script that mentions `$etcd_login` then
 //! arrives with that shell variable set, so the text that is shown and logged has no secret.
+//!
+//! `ETCDCTL_USER` may be set for another cluster, and must not break this one. Only `etcdctl` gets
+//! the password, because the JSON gateway refuses it in some setups, and is off in others.
 
 use std::{
     net::SocketAddr,

@@ -1,5 +1,7 @@
 //! Transfers files as base64 in scripts and their output. Using the node's existing shell makes
 //! root access, jump hosts and cancellation work as for any script.
+//!
+//! `dash` reads a script of 13 MB in 0.3 s.
 
 use super::{Call, Host, HostError, ScriptOutput, Stream};
 

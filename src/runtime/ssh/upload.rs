@@ -2,6 +2,9 @@
 //!
 //! Embedding the file in a script would make it a third larger, and the shell would read it byte by
 //! byte.
+//!
+//! Only root can read or replace the file, and it gets its name once it is whole. After a lost
+//! connection, the upload continues where it stopped.
 
 use std::{
     fs::File,

@@ -1,4 +1,6 @@
 //! Exports a run as a looping GIF. After the first frame, only changed cells are stored.
+//!
+//! Text has few colors, so one exact color table serves all frames.
 
 use std::io;
 

@@ -3,6 +3,9 @@
 //! Text stays searchable and selectable. Each span is positioned at its column, and lines and bars
 //! are shapes, so alignment does not depend on the font. There are no scripts or external
 //! resources.
+//!
+//! Lines and bars are drawn as shapes, because fonts disagree about the width of box-drawing
+//! characters.
 
 mod animation;
 mod row;

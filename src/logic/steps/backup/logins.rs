@@ -1,4 +1,10 @@
 //! What a restore or recovery changes for clients that log in: authentication, users and tokens.
+//!
+//! etcd's default token ends with the Raft index of its login, and a member waits for that index
+//! (`isValidSimpleToken` in `auth/simple_token.go`). No flag raises the index after a restore.
+//! `recover` could keep it by not raising the revision, but then caches would go stale without any
+//! error. Authentication is read from the database file, because asking etcd needs a quorum and the
+//! role root.
 
 use crate::{
     cluster::Etcd,

@@ -1,4 +1,7 @@
 //! The tasks that replace a member's data with a snapshot.
+//!
+//! A restore leaves a record on each node, with the IDs that the cluster had before. Otherwise, an
+//! interrupted one would look like two unrelated clusters.
 
 pub mod manual;
 

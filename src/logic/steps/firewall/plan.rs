@@ -1,4 +1,17 @@
 //! Chooses the rules of each firewall, so that whoever could connect before can connect afterwards.
+//!
+//! Rules carry their own mark, a priority or a comment, so no list on the node can disagree with
+//! them. A firewalld service or policy takes effect only with a reload, which drops the user's
+//! runtime rules.
+//!
+//! A member is admitted at its address, and at the source address of each route to a peer. An old
+//! rule is removed only if every node was reached, and no new connection failed.
+//!
+//! In firewalld, a rule goes into each zone that may see its traffic: those of the member's
+//! interface, of its `client_address`, and with overlapping sources. Zones with the target ACCEPT
+//! need none. A zone with DROP or REJECT that overlaps the source leads to a refusal. If such a
+//! zone has an IP set or a MAC address, it gets only the members' rules; `drop` and `block` get
+//! none.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

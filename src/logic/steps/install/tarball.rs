@@ -1,5 +1,9 @@
 //! Installs etcd from an upstream release archive. Each version has its own directory, so an
 //! upgrade only changes a symlink and restarts etcd.
+//!
+//! The distribution's package is purged without its maintainer scripts, which would stop etcd, and
+//! delete its user and `/var/lib/etcd`. Left installed, it would do that whenever someone purges
+//! it.
 
 mod findings;
 mod scripts;

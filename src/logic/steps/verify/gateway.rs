@@ -1,5 +1,10 @@
 //! Detects a JSON gateway whose etcd user has a role, which all its clients can then use. See
 //! [`gateway_user`].
+//!
+//! The remedy gives the nodes a certificate for root, and the gateway keeps the one it has: giving
+//! it another needs etcd 3.5 and a restart. The user root cannot be deleted, so a restore or a new
+//! CA takes no rights away. `check` asks for the user's roles instead of trying them, because the
+//! gateway refuses every certificate with a common name.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
 //! The one form. A page lists its controls and says what they mean; it handles no movement key,
-//! no Enter and no typing itself.
+//! no Enter and no typing itself. It is not in `kit`, because its methods take the `Context`.
 
 pub(crate) mod controls;
 mod driver;

@@ -3,6 +3,9 @@
 //! A node that quorate may not work on is in a manual step: its first unfinished one. Its other
 //! steps are probed whenever something has changed there. That finds work that was done ahead, and
 //! finished work that was broken again.
+//!
+//! A node that is not on the screen costs one short script per poll. Its probes run when that
+//! script shows a change, and on every fifth poll.
 
 use std::collections::BTreeSet;
 

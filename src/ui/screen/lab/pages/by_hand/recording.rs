@@ -1,4 +1,7 @@
 //! Records the shell's screen for a replay, if a presenter asks for it in a lab.
+//!
+//! A recording leaves out the sudo password, even where the terminal has echoed it. quorate cannot
+//! recognize a mistyped one.
 
 use std::{fmt, time::Duration};
 

@@ -1,4 +1,7 @@
 //! Draws the command to type, the checklist, the problems found, and the shell below.
+//!
+//! A long checklist covers the top of the shell. Resizing the shell would send a signal to the
+//! running command, and make readline redraw its line.
 
 use ratatui::{
     buffer::Buffer,
