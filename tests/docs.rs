@@ -261,7 +261,7 @@ fn the_debian_package_has_each_picture_where_its_page_looks_for_it() {
 
 #[test]
 fn defaults_and_exit_codes_are_those_of_the_program() {
-    let machines = text("docs/practice-machines.md");
+    let machines = text("docs/lab/practice-machines.md");
     let subnet = practice::DEFAULT_SUBNET.to_string();
     let first = format!("{}.32", subnet.strip_suffix(".0").unwrap());
     for default in

@@ -28,8 +28,8 @@ pub(crate) fn documents() -> Vec<String> {
 /// All pages but the walk-throughs, whose commands build on each other.
 /// `tests/machines/tui/walkthroughs.rs` follows those.
 pub(crate) fn references() -> Vec<String> {
-    let walkthroughs =
-        ["first-lab", "teach", "first-cluster", "talk"].map(|name| format!("docs/{name}.md"));
+    let walkthroughs = ["lab/first-lab", "lab/teach", "first-cluster", "lab/talk"]
+        .map(|name| format!("docs/{name}.md"));
     documents().into_iter().filter(|page| !walkthroughs.contains(page)).collect()
 }
 

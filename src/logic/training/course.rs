@@ -1,7 +1,7 @@
 //! A course: the names of the machines, exercises, predictions, questions, and what is required.
 //!
 //! The built-in course is `assets/course`. A teacher's folder has the same files, which
-//! docs/courses.md describes.
+//! docs/lab/courses.md describes.
 
 mod criteria;
 mod error;

@@ -1,5 +1,5 @@
 //! An exercise of a course: a tutorial to do step by step, a fault to find and repair, or an exam.
-//! docs/courses.md describes its files.
+//! docs/lab/courses.md describes its files.
 
 mod exam;
 mod placeholders;

@@ -104,7 +104,7 @@ pub(crate) fn a_beginner_who_reads_every_result_loses_the_quorum(lab: &Lab) {
 }
 
 fn do_the_first_lab(lab: &Lab, pause: Duration) {
-    let mut reader = Reader::open(lab, "docs/first-lab.md");
+    let mut reader = Reader::open(lab, "docs/lab/first-lab.md");
     watch_the_sample(&mut reader, lab);
     build_machines(&mut reader, Some("Ada Lovelace"));
     assert!(has_shown(&reader, &["They replace the sample cluster"]));
@@ -147,7 +147,7 @@ fn do_the_first_lab(lab: &Lab, pause: Duration) {
 }
 
 pub(crate) fn a_teacher_changes_tests_and_marks_a_course(lab: &Lab) {
-    let mut reader = Reader::open(lab, "docs/teach.md");
+    let mut reader = Reader::open(lab, "docs/lab/teach.md");
     reader.run(1);
     reader.write_toml("my-course/course.toml");
     reader.run(1);
@@ -204,7 +204,7 @@ pub(crate) fn an_operator_goes_from_three_servers_to_an_application(lab: &Lab) {
 }
 
 pub(crate) fn a_presenter_records_replays_and_exports_a_talk(lab: &Lab) {
-    let mut reader = Reader::open(lab, "docs/talk.md");
+    let mut reader = Reader::open(lab, "docs/lab/talk.md");
     build_machines(&mut reader, Some(""));
     reader.choose(LEFT, "Run all steps");
     stop_the_leader(&mut reader);
