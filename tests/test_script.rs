@@ -12,8 +12,8 @@ use std::{
 
 use tempfile::TempDir;
 
-const COMMIT: &str = "b99f8073bfb7d2991ac22e1646780615fe9e7e07";
-const FOLDER: &str = "target/baseline/b99f8073";
+const COMMIT: &str = "81fef95184f887b4dc3406194010943a3aca4232";
+const FOLDER: &str = "target/baseline/81fef951";
 const LEFT_OUT: &str = "Left out:\n  the setup::baseline tests";
 
 /// The scripts, and a source that consists of a manifest.
