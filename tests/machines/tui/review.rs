@@ -4,6 +4,7 @@ use std::{fs, os::unix::fs::PermissionsExt, path::Path};
 
 use tempfile::TempDir;
 
+use super::terminal::PAGE_DOWN;
 use crate::{
     shared::session::Session,
     support::{
@@ -62,8 +63,11 @@ pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &L
     continue_to(&mut session, "▸ Run all steps");
     assert!(session.text().contains("no changes yet"), "{}", session.text());
 
-    for (key, text) in [("x", "certificates.directory"), ("d", "+ ETCD_NAME"), ("t", "PEER ADDRS")]
-    {
+    session.press("x");
+    session.answer("By hand, you would type", PAGE_DOWN);
+    session.answer("certificates.directory", ESC);
+    session.wait_for("Nothing is in the way.");
+    for (key, text) in [("d", "+ ETCD_NAME"), ("t", "PEER ADDRS")] {
         session.press(key);
         session.answer(text, ESC);
         session.wait_for("Nothing is in the way.");
