@@ -172,7 +172,7 @@ pub(crate) fn the_data_of_a_single_etcd_is_never_left_behind_silently(lab: &Lab)
     lab.quorate(&["backup", &dir.path().to_string_lossy()]).assert_prints("SHA-256 verified");
     lab.run_on(N1, "systemctl stop etcd\n");
     let runs = cluster.run_as_advised(&["up"]);
-    runs[0].assert_prints("/var/lib/etcd/default").assert_prints("empty");
+    runs[0].assert_prints("/var/lib/etcd/default").assert_prints("To keep the cluster");
     runs.last().expect("a run").assert_exit(0);
     lab.run_on(N1, "grep -rq --include=db precious /var/lib/etcd*\n");
 }
