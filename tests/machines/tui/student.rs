@@ -6,8 +6,9 @@ use tempfile::TempDir;
 
 use super::{
     by_hand::{
-        STEP_TIMEOUT_FACTOR, copy_certificates_with_f3, do_step, hand_over, leave_shell,
-        open_next_step, open_shell, predict_in_menu, run_step, select, start_guided, wait_for_step,
+        STEP_TIMEOUT_FACTOR, copy_certificates_with_f3, do_step, hand_over,
+        hand_over_in_older_build, leave_shell, open_shell, predict_in_menu, run_step, start_guided,
+        wait_for_step,
     },
     checklist::{ETCDCTL, follow_checklist},
     guided::{LOSE_DATA, backup_path, inspector, open, rejoin_by_hand, restore_by_hand},
@@ -190,18 +191,11 @@ pub(crate) fn a_lab_from_before_the_baseline_continues(lab: &Lab) {
     session.answer("▸ Next: Certificates", "\r");
     predict(&mut session, "read the private key?", ("2", "no"));
     open_shell(&mut session);
-    session.wait_longer("0 of 4 done", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("mkdir -p /etc/etcd", STEP_TIMEOUT_FACTOR);
     session.press("install -D -m 644 -t /etc/etcd *.pem; chmod 600 /etc/etcd/*key.pem\r");
-    session.wait_longer("by you", STEP_TIMEOUT_FACTOR);
-    leave_shell(&mut session);
     session.wait_longer("As you predicted", STEP_TIMEOUT_FACTOR);
-    for next in ["Install", "Configure"] {
-        select(&mut session, "Let quorate do it");
-        session.press("\r");
-        open_next_step(&mut session, next);
-    }
+    hand_over_in_older_build(&mut session, "do Install on all machines");
     // This leaves the older build's starter files.
-    open_shell(&mut session);
     session.wait_longer("etcd.default has __IP__", STEP_TIMEOUT_FACTOR);
     session.close();
 
