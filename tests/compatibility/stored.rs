@@ -10,6 +10,7 @@ mod v0_5;
 mod v0_6;
 mod v0_6_lab;
 mod v0_7;
+mod v0_8;
 
 use std::{
     fs,
