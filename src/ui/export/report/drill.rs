@@ -56,7 +56,7 @@ impl DrillRecord {
                 self.longest_gap = self.longest_gap.max(Some(*ms));
             }
             Drilled::Failed { says } if !self.failures.contains(says) => {
-                self.failures.push(says.clone())
+                self.failures.push(says.clone());
             }
             _ => {}
         }
