@@ -13,6 +13,24 @@ use crate::{
     },
 };
 
+/// The causes that an edit of etcd's settings corrects.
+const IN_SETTINGS: [FindingId; 14] = [
+    FindingId::AddressNotHere,
+    FindingId::AdvertisedUrlDiffers,
+    FindingId::DuplicateUrl,
+    FindingId::ExistingButFresh,
+    FindingId::FlagAndVariable,
+    FindingId::ForeignAddress,
+    FindingId::KeyMismatch,
+    FindingId::ListenUrlNotAnIp,
+    FindingId::NameNotInCluster,
+    FindingId::NameQuoted,
+    FindingId::PeerUrlWithoutPort,
+    FindingId::RejectedSetting,
+    FindingId::TemplateNotFilled,
+    FindingId::WrongSetting,
+];
+
 pub(super) struct Cause<'a> {
     node: &'a str,
     service: &'a Service,
@@ -109,6 +127,11 @@ impl<'a> Cause<'a> {
                     format!("chgrp \"$(id -g {user})\" {path} && chmod g+r {path} && {start}");
                 ("let etcd's user read that file, and start etcd", commands)
             }
+            FindingId::DataDirNotOurs if service.data.is_some() => {
+                let (dir, user) = (quote(&service.data_dir), quote(&service.user));
+                let commands = format!("chown {user} {dir} && chmod u+rwx {dir} && {start}");
+                ("let etcd's user into its data directory, and start etcd", commands)
+            }
             FindingId::FileImmutable | FindingId::MountForbids => {
                 let [step] = <[_; 1]>::try_from(diagnosis.manual_steps()).ok()?;
                 ("make that path usable, and start etcd", step.commands)
@@ -122,6 +145,7 @@ impl<'a> Cause<'a> {
         let Self { service, diagnosis, .. } = self;
         let (unit, dir) = (quote(&service.unit), quote(&service.data_dir));
         let path = diagnosis.value(placeholder::path).or(diagnosis.value(placeholder::file));
+        let read_log = ("read etcd's log", format!("journalctl -u {unit} -n 50"));
         let (purpose, command) = match (FindingId::parse(diagnosis.id()), path) {
             (Some(FindingId::PortTaken), _) => {
                 ("see which program has the port", "ss -ltnp".to_owned())
@@ -132,16 +156,18 @@ impl<'a> Cause<'a> {
             (Some(FindingId::UnitDependency), _) => {
                 ("see the units that etcd depends on", format!("systemctl cat {unit}"))
             }
-            (Some(FindingId::DamagedData | FindingId::MemberForgotItsLog), _) => {
-                ("read etcd's log", format!("journalctl -u {unit} -n 50"))
+            (Some(FindingId::DataDirNotOurs), _) => {
+                ("see who owns the data directory", format!("namei -l {dir}"))
             }
+            (Some(FindingId::DamagedData | FindingId::MemberForgotItsLog), _) => read_log,
             (_, Some(path)) => ("see what is at that path", format!("namei -l {}", quote(path))),
-            _ => match service.settings_files.last() {
+            (Some(id), _) if IN_SETTINGS.contains(&id) => match service.settings_files.last() {
                 Some(file) => {
                     ("correct etcd's settings", format!("${{EDITOR:-vi}} {}", quote(file)))
                 }
                 None => ("correct etcd's settings", format!("systemctl edit --full {unit}")),
             },
+            _ => read_log,
         };
         Work::Correct { purpose, command }
     }

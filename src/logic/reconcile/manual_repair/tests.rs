@@ -156,6 +156,7 @@ fn a_failed_member_has_the_cause_that_a_managed_one_would_get() {
             "data-disk-full",
             "df -h /d",
         ),
+        (failed("fatal error listing data dir: /d"), "data-dir-not-ours", "chmod u+rwx /d"),
         (failed("disk full"), "data-disk-full", "df -h /d"),
         (failed("fatal wal: crc mismatch"), "damaged-data", "mv -b /d/member"),
         (failed("fatal the database cannot be read: panic"), "damaged-data", "mv -b /d/member"),
