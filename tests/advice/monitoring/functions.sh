@@ -14,7 +14,8 @@ monitor() { QUORATE_STATE=$HOME/monitor quorate "$@" copy/; }
 
 # start_application NUMBER: moves the application to that machine. It keeps a connection open.
 start_application() {
-  [ ! -e application ] || on "$(cat application)" systemctl stop application
+  # etcdctl ends its watch if its member has no leader for a moment, and the unit is then gone.
+  [ ! -e application ] || on "$(cat application)" systemctl stop application || [ $? = 5 ]
   echo "$1" >application
   # The exit code is 4 in the scripts whose firewall does not admit this computer.
   quorate connect etcdctl icc-etcd/ --into app --install-dir /root/app || [ $? = 4 ]
