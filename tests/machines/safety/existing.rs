@@ -69,9 +69,11 @@ pub(crate) fn a_running_etcd_of_somebody_else_is_never_stopped(lab: &Lab) {
     assert_eq!(lab.run_on("icc-etcd-1", put), "OK");
 
     lab.run_on("icc-etcd-1", "systemctl stop etcd\n");
-    three.run(&["up"]).assert_exit(0);
-    // What it had is where it was.
+    three.run(&["up"]).assert_exit(3).assert_prints("To keep the cluster");
     lab.run_on("icc-etcd-1", "ls /var/lib/etcd/default/member/wal\n");
+
+    three.run(&["up", "--move-aside", "icc-etcd-1", "--move-aside", "icc-etcd-2"]).assert_exit(0);
+    lab.run_on("icc-etcd-1", "grep -rq --include=db precious /var/lib/etcd*\n");
 }
 
 pub(crate) fn promise_11_no_advice_costs_an_existing_cluster_its_data(lab: &Lab) {
