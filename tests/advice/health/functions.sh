@@ -2,7 +2,8 @@
 watch_quietly() {
   terminal new-session -d -x 120 -y 36 "$PROGRAM up icc-etcd/"
   await 'Verify the cluster' 90
-  since=$(date +%s)
+  # The members may have started within this second.
+  since=$(date +%s.%6N)
   terminal send-keys Enter
   await 'Make changes' 90
   terminal send-keys r
