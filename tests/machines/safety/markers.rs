@@ -14,7 +14,7 @@ use crate::{
         mirror::{CUT, private_mirror},
         releases::{VERSION, releases},
         scenario::{N1, N2, N3, Scenario},
-        screen::DOWN,
+        screen::{DOWN, UP},
         wizard::{self, CERTIFICATES_PAGE, ETCD_PAGE, LOGIN_PAGE, NODES_PAGE, continue_to},
     },
 };
@@ -130,6 +130,8 @@ fn walk_to_etcd_page(audit: &Audit<'_>, source: &str) -> Session {
     session.press(LOGIN_PASSWORD);
     continue_to(&mut session, CERTIFICATES_PAGE);
 
+    // The current folder has other certificates.
+    session.choose(UP, "▸ Create a new CA");
     continue_to(&mut session, ETCD_PAGE);
     wizard::change_settings(&mut session, &[("Release from", source)]);
     session.wait_for(COMMIT_WARNING);
