@@ -130,7 +130,7 @@ fn walk_to_etcd_page(audit: &Audit<'_>, source: &str) -> Session {
     session.press(LOGIN_PASSWORD);
     continue_to(&mut session, CERTIFICATES_PAGE);
 
-    // The current folder has other certificates.
+    session.wait_for("This folder has some");
     session.choose(UP, "▸ Create a new CA");
     continue_to(&mut session, ETCD_PAGE);
     wizard::change_settings(&mut session, &[("Release from", source)]);
