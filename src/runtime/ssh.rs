@@ -41,7 +41,7 @@ mod upload;
 
 use std::{
     io::{Read, Write},
-    net::SocketAddr,
+    net::{IpAddr, SocketAddr},
     time::Duration,
 };
 
@@ -210,4 +210,8 @@ pub trait Host: Send {
     ) -> Vec<Result<Box<dyn ByteStream + '_>, HostError>> {
         to.first().map(|to| self.dial(*to, timeout)).into_iter().collect()
     }
+
+    /// Names the machines that have just answered the node. For a while, connections to them take a
+    /// quicker way, with the same results.
+    fn expect_answers_from(&mut self, _machines: &[IpAddr]) {}
 }

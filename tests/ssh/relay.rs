@@ -15,12 +15,10 @@ use quorate::runtime::ssh::{Host, HostError, ssh_host::SshHost};
 
 use super::{
     client::{FakePrompter, TIMEOUT, connect, run},
-    server::Server,
+    server::{SHELL, Server},
 };
 use crate::shared::port::ReservedPort;
 
-/// The start of the line that sshd logs for each command.
-const SHELL: &str = "Starting session";
 /// How long quorate relies on bash's finding that a port is closed.
 const CLOSED_SECS: u64 = 5;
 const POLLS: usize = 20;

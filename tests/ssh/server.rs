@@ -31,6 +31,8 @@ pub(crate) const CODE: &str = "755224";
 /// The start of the line that sshd logs for each connection, and below it for each complete login.
 pub(crate) const CONNECTION: &str = "Connection from";
 pub(crate) const LOGIN: &str = "Accepted";
+/// The start of the line that sshd logs for each command.
+pub(crate) const SHELL: &str = "Starting session";
 
 const SETUP: &str = include_str!("server.sh");
 

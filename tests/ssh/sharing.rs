@@ -1,7 +1,7 @@
 //! All of a command's work on a node shares one login.
 
 use std::{
-    net::{TcpListener, TcpStream},
+    net::{SocketAddr, TcpListener, TcpStream},
     sync::Arc,
     thread,
     time::Duration,
@@ -16,8 +16,8 @@ use quorate::{
 };
 
 use super::{
-    client::{FakePrompter, run, secret},
-    server::{CODE, CONNECTION, LOGIN, PASSWORD, SUDO_PASSWORD, Server},
+    client::{FakePrompter, TIMEOUT, run, secret},
+    server::{CODE, CONNECTION, LOGIN, PASSWORD, SHELL, SUDO_PASSWORD, Server},
 };
 
 fn member(server: &Server, user: &str) -> Member {
@@ -108,21 +108,71 @@ fn a_tunnel_that_hangs_does_not_fail_another_users_tunnel() {
     for (ip, user, logins) in
         [("127.0.8.2", "root", 1), ("127.0.0.1", "root", 2), ("127.0.0.1", "erin", 1)]
     {
-        // With its queue full, a listener drops further attempts, as a firewall does.
         let listener = TcpListener::bind((ip, 0)).unwrap();
-        rustix::net::listen(&listener, 0).unwrap();
         let silent = listener.local_addr().unwrap();
-        let _queued = TcpStream::connect(silent).unwrap();
+        let _queued = silence(&listener);
 
         let server =
             Server::with_config(if user == "erin" { "PubkeyAuthentication no" } else { "" });
         let (connector, _) = connector(&[PASSWORD, CODE]);
         let [mut first, mut second] = [(); 2].map(|()| host(&connector, &member(&server, user)));
         assert!(first.dial(silent, Duration::from_millis(100)).is_err());
-        assert!(second.dial(server.address, super::client::TIMEOUT).is_ok());
+        assert!(second.dial(server.address, TIMEOUT).is_ok());
         assert_eq!(server.count(LOGIN), logins, "{ip} {user}");
         assert_eq!(run(&mut *first, "echo here").unwrap().stdout, "here\n");
     }
+}
+
+/// A port of another machine than the node's.
+fn peer_port() -> (TcpListener, SocketAddr) {
+    let listener = TcpListener::bind("127.0.8.2:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    (listener, address)
+}
+
+/// With its queue full, a listener drops further attempts, as a firewall does.
+fn silence(listener: &TcpListener) -> TcpStream {
+    rustix::net::listen(listener, 0).unwrap();
+    TcpStream::connect(listener.local_addr().unwrap()).unwrap()
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_peer_that_has_just_answered_needs_no_shell_unless_the_login_took_a_code() {
+    for (user, config, expected, shells) in [
+        ("root", "", "127.0.8.2", 0),
+        ("root", "", "127.0.8.3", 1),
+        ("root", "DisableForwarding yes", "127.0.8.2", 1),
+        ("erin", "PubkeyAuthentication no", "127.0.8.2", 1),
+    ] {
+        let (_listener, peer) = peer_port();
+        let server = Server::with_config(config);
+        let (connector, _) = connector(&[PASSWORD, CODE]);
+        let mut host = host(&connector, &member(&server, user));
+        let before = server.count(SHELL);
+
+        host.expect_answers_from(&[expected.parse().unwrap()]);
+        assert!(host.dial(peer, TIMEOUT).is_ok());
+        assert_eq!(server.count(SHELL) - before, shells, "{user} {config} {expected}");
+    }
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_peer_that_falls_silent_after_its_answer_costs_one_login_and_fails_no_other_peer() {
+    let [(listener, silent), (_listener, open)] = [(); 2].map(|()| peer_port());
+    let _queued = silence(&listener);
+    let server = Server::start();
+    let (connector, _) = connector(&[]);
+    let mut host = host(&connector, &member(&server, "root"));
+
+    host.expect_answers_from(&[silent.ip()]);
+    for _ in 0..2 {
+        let dialed = host.dial_all(&[silent, open], Duration::from_secs(2));
+        assert!(matches!(dialed[..], [Err(HostError::Unreachable { .. }), Ok(_)]));
+    }
+    assert_eq!(server.count(LOGIN), 2);
+    assert_eq!(run(&mut *host, "echo here").unwrap().stdout, "here\n");
 }
 
 #[test]

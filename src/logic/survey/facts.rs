@@ -496,6 +496,16 @@ impl Facts {
         Address::in_url(self.process.as_ref()?.setting("ETCD_INITIAL_ADVERTISE_PEER_URLS")?)
     }
 
+    /// The other members' machines that have answered a new connection to both of etcd's ports, if
+    /// only with a refusal. Only a future member tests that.
+    pub fn answering_peers(&self) -> Vec<IpAddr> {
+        let Some(readiness) = self.queries.readiness.found() else { return Vec::new() };
+        let ports = self.peer_ports.iter();
+        let answered = ports.filter(|(_, to)| matches!(to, PortState::Open | PortState::Refused));
+        let peers = answered.map(|(peer, _)| *peer);
+        peers.filter(|peer| !readiness.blocked_ports.contains_key(peer)).collect()
+    }
+
     /// Whether etcd runs at an address that its machine no longer has.
     pub fn is_stranded(&self) -> bool {
         let is_gone = |address: Address| !self.addresses.contains(&address.ip());

@@ -1,5 +1,5 @@
-//! Opens TCP connections from a node: to itself with sshd's forwarding, and to other machines, which
-//! may be silent, through bash. If the node refuses one way, the other is used.
+//! Opens TCP connections from a node: with sshd's forwarding to itself and to machines that have just
+//! answered, and through bash to those that may be silent. If the node refuses one way, the other is used.
 
 use std::{
     collections::BTreeMap,
@@ -51,6 +51,11 @@ impl Dialer {
             return self.relay_all(channels, to, timeout);
         }
         if !self.lacks_bash && to.iter().any(|to| self.is_other_machine(to.ip())) {
+            let expected = forward_to_answering(channels, to, timeout);
+            if !expected.is_empty() {
+                return expected.into_iter().map(Ok).collect();
+            }
+
             let relayed = self.relay_all(channels, to, timeout);
             match relayed.first() {
                 Some(Err(HostError::NoForwarding { .. })) => self.lacks_bash = true,
@@ -180,4 +185,33 @@ impl Dialer {
         }
         Some(relayed)
     }
+}
+
+/// Saves the four processes that each relay takes. It stops at the first failure, and does not report
+/// it, because only bash can tell a closed port from a tunnel that SELinux denies.
+fn forward_to_answering(
+    channels: &mut ChannelSource,
+    to: &[SocketAddr],
+    timeout: Duration,
+) -> Vec<Tunnel> {
+    let mut tunnels = Vec::new();
+    if !to.iter().all(|to| channels.session.can_risk_tunnel_to(to.ip())) {
+        return tunnels;
+    }
+
+    for &to in to {
+        let kind = ChannelKind::Tunnel(to.ip().to_string(), to.port());
+        match channels.session.open(&kind, timeout) {
+            Ok(channel) => tunnels.push(Tunnel::new(channel, timeout)),
+            Err(OpenError::Refused(_)) => break,
+            Err(_) => {
+                channels.session.expect_answers_from(&[]);
+                channels.leave_hanging_tunnel();
+                // This logs in again if the tunnel still hangs, so that the relays get their channels.
+                drop(channels.command_channel());
+                break;
+            }
+        }
+    }
+    tunnels
 }

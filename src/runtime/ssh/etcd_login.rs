@@ -7,7 +7,7 @@
 //! the password, because the JSON gateway refuses it in some setups, and is off in others.
 
 use std::{
-    net::SocketAddr,
+    net::{IpAddr, SocketAddr},
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
@@ -240,6 +240,10 @@ impl<H: Host> Host for LoginHost<H> {
         timeout: Duration,
     ) -> Vec<Result<Box<dyn ByteStream + '_>, HostError>> {
         self.host.dial_all(to, timeout)
+    }
+
+    fn expect_answers_from(&mut self, machines: &[IpAddr]) {
+        self.host.expect_answers_from(machines);
     }
 }
 

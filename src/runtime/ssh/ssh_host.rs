@@ -348,4 +348,8 @@ impl Host for SshHost {
         let tunnels = self.dialer.dial_all(&mut self.channels, to, timeout).into_iter();
         tunnels.map(|tunnel| Ok(Box::new(tunnel?) as Box<dyn ByteStream>)).collect()
     }
+
+    fn expect_answers_from(&mut self, machines: &[IpAddr]) {
+        self.channels.session.expect_answers_from(machines);
+    }
 }

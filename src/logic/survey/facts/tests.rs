@@ -3,6 +3,7 @@
 use itertools::Itertools;
 
 use super::*;
+use crate::logic::survey::{Answer, readiness::Readiness};
 
 const FRESH: &str = include_str!("../samples/survey-fresh.txt");
 const RUNNING: &str = include_str!("../samples/survey-running.txt");
@@ -24,6 +25,18 @@ fn reads_a_fresh_machine() {
         (None, Vec::new(), None)
     );
     assert!(facts.files.is_empty() && !facts.has_settings() && !facts.etcd_runs());
+}
+
+#[test]
+fn a_peer_answers_only_if_both_of_its_ports_were_tested_and_have_answered() {
+    let mut facts = Facts::parse(FRESH, 0).unwrap();
+    assert_eq!(facts.answering_peers(), [] as [IpAddr; 0]);
+
+    let peers: Vec<_> = facts.peer_ports.keys().copied().collect();
+    facts.peer_ports.insert(peers[0], PortState::Timeout);
+    let blocked = format!("blocked {} 2379 timeout\n", peers[1]);
+    facts.queries.readiness = Answer::Found(Readiness::parse(&blocked));
+    assert_eq!(facts.answering_peers(), peers[2..]);
 }
 
 #[test]

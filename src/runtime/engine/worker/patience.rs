@@ -1,7 +1,10 @@
 //! Gives scripts and requests more time on practice machines whose computer is slow. No network is in between, so
 //! the time for a login measures the speed of the processor that they all share.
 
-use std::{net::SocketAddr, time::Duration};
+use std::{
+    net::{IpAddr, SocketAddr},
+    time::Duration,
+};
 
 use crate::runtime::ssh::{
     ByteStream, Call, Host, HostError, ScriptOutput, Stream, Upload,
@@ -71,5 +74,9 @@ impl Host for PatientHost {
         timeout: Duration,
     ) -> Vec<Result<Box<dyn ByteStream + '_>, HostError>> {
         self.host.dial_all(to, timeout.mul_f64(self.factor))
+    }
+
+    fn expect_answers_from(&mut self, machines: &[IpAddr]) {
+        self.host.expect_answers_from(machines);
     }
 }

@@ -55,6 +55,9 @@ impl Worker {
         if matches!(self.config.intent, Intent::Up | Intent::Check) {
             surveyed.facts.queries.readiness = self.probe_readiness(&surveyed.facts)?;
         }
+        if let Some(host) = &mut self.host {
+            host.expect_answers_from(&surveyed.facts.answering_peers());
+        }
         self.check_release_download(&mut surveyed)?;
 
         self.version = surveyed.facts.installed;

@@ -4,7 +4,9 @@
 //! call into libssh2 is made under [`Connection::lock`], and none leaves a packet half sent.
 
 use std::{
+    collections::BTreeMap,
     io::{self, Write},
+    net::IpAddr,
     os::unix::net::UnixStream,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     thread,
@@ -43,6 +45,8 @@ pub(super) struct State {
     pub opening: Option<Opening>,
     /// The tunnels that were given up, and have not opened since.
     pub hung: Vec<ChannelKind>,
+    /// When each other machine last answered the server, so that a tunnel to it is unlikely to hang.
+    pub answers: BTreeMap<IpAddr, Instant>,
     /// Dropped channels that the server has not closed yet.
     pub closing: Vec<ssh2::Channel>,
     /// The user of each open channel.

@@ -3,6 +3,7 @@
 
 use std::{
     io,
+    net::IpAddr,
     time::{Duration, Instant},
 };
 
@@ -19,6 +20,8 @@ const PATIENCE: Duration = Duration::from_secs(1);
 const PATIENCE_IF_COSTLY: Duration = Duration::from_millis(3500);
 /// How long an answer shows that the connection works.
 const ANSWER_LIFETIME: Duration = Duration::from_millis(500);
+/// How long another machine that has answered the server is expected to answer again.
+const EXPECTATION_LIFETIME: Duration = Duration::from_secs(30);
 const PING_TIMEOUT: Duration = Duration::from_secs(5);
 const REFUSAL: ssh2::ErrorCode =
     ssh2::ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_CHANNEL_FAILURE);
@@ -96,6 +99,19 @@ impl SshSession {
                 Err(OpenError::Wait(stop))
             }
         }
+    }
+
+    /// Replaces the machines that have just answered the server.
+    pub(in crate::runtime::ssh) fn expect_answers_from(&self, machines: &[IpAddr]) {
+        self.connection.lock().answers = machines.iter().map(|ip| (*ip, Instant::now())).collect();
+    }
+
+    /// Whether a tunnel to another machine is unlikely to hang, and would then cost only a login that
+    /// the user does not notice.
+    pub(in crate::runtime::ssh) fn can_risk_tunnel_to(&self, machine: IpAddr) -> bool {
+        let state = self.connection.lock();
+        let answered_at = state.answers.get(&machine);
+        !state.is_kept && answered_at.is_some_and(|at| at.elapsed() < EXPECTATION_LIFETIME)
     }
 
     fn own_opening<'a>(&self, state: &'a mut State) -> Option<&'a mut Opening> {
