@@ -34,7 +34,7 @@ impl Drop for Browser {
 }
 
 impl Browser {
-    /// Opens a page with the browser's network access disabled.
+    /// Opens a page with the browser's network access disabled, and waits until its scripts have run.
     fn open(page: &Path) -> Self {
         let profile = tempfile::tempdir().expect("a folder");
         let browser = "exec chromium --headless --no-sandbox --disable-gpu --disable-dev-shm-usage \
@@ -49,12 +49,13 @@ impl Browser {
         let from = BufReader::new(child.stdout.take().expect("a pipe"));
         let session = String::new();
         let mut browser = Self { child, to, from, session, number: 0, _profile: profile };
-        let url = format!("file://{}", page.display());
-        let target = browser.send("Target.createTarget", &json!({ "url": url }));
+        let target = browser.send("Target.createTarget", &json!({ "url": "about:blank" }));
         let attach = json!({ "targetId": target["targetId"], "flatten": true });
         let attached = browser.send("Target.attachToTarget", &attach);
         attached["sessionId"].as_str().expect("a session").clone_into(&mut browser.session);
-        browser.wait_until("document.readyState === 'complete'");
+        browser.send("Page.navigate", &json!({ "url": format!("file://{}", page.display()) }));
+        // The blank page is complete too.
+        browser.wait_until("location.protocol === 'file:' && document.readyState === 'complete'");
         browser
     }
 
@@ -127,7 +128,6 @@ impl Browser {
 fn space_plays_the_page_without_a_click_and_after_each_one() {
     let (_dir, page) = exported(HEALTHY, "a.html", &[]);
     let mut browser = Browser::open(&page);
-    browser.wait_until("typeof film === 'object'");
     for clicked in [None, Some("#stops"), Some("#chapters li:nth-child(3) button")] {
         browser.evaluate("film.pause()");
         if let Some(selector) = clicked {
@@ -147,7 +147,6 @@ fn space_plays_the_page_without_a_click_and_after_each_one() {
 fn the_page_plays_offline_in_a_real_browser() {
     let (_dir, page) = exported(HEALTHY, "a.html", &[]);
     let mut browser = Browser::open(&page);
-    browser.wait_until("typeof film === 'object'");
     // The player creates its terminal element asynchronously.
     browser.wait_until("document.querySelector('#player pre') !== null");
     let player = browser.evaluate("getComputedStyle(document.querySelector('#player pre')).border");
@@ -212,8 +211,7 @@ fn the_page_plays_offline_in_a_real_browser() {
 fn every_second_of_the_demos_page_is_presentable() {
     let (_dir, page) = exported("demo", "a.html", &[]);
     let mut browser = Browser::open(&page);
-    browser
-        .wait_until("typeof film === 'object' && document.querySelector('#player pre') !== null");
+    browser.wait_until("document.querySelector('#player pre') !== null");
     let seconds = browser.evaluate("Math.ceil(film.getState().duration)").as_u64().expect("a time");
     // What the page has drawn, and how far apart the right edges of its rows are.
     let drawn = "(() => { const pre = document.querySelector('#player pre'); \
