@@ -1,11 +1,12 @@
-# await_restart: an etcd that waits for a quorum runs into its unit's start timeout, and systemd starts it
-# again after a pause. It is not stopped, so this waits up to 15 s for its next process. Fails if there is no such pause.
+# await_restart: waits up to 15 s while systemd is between two states of etcd, and fails if it is not.
+# An etcd that is being stopped may still answer, but says nothing about the next one. And an etcd that waits for
+# a quorum runs into its unit's start timeout, and is not stopped: systemd starts it again after a pause.
 await_restart() (
-  is_paused() {
+  is_between() {
     systemctl show '*etcd*.service' -p ActiveState,Result 2>/dev/null |
-      awk -v RS= '/Result=timeout/ && /activating/ { found = 1 } END { exit !found }'
+      awk -v RS= '/deactivating/ || (/Result=timeout/ && /activating/) { found = 1 } END { exit !found }'
   }
-  is_paused || exit 1
+  is_between || exit 1
   end=$(($(date +%s) + 15))
-  while is_paused && [ "$(date +%s)" -lt "$end" ]; do sleep 0.2; done
+  while is_between && [ "$(date +%s)" -lt "$end" ]; do sleep 0.2; done
 )
