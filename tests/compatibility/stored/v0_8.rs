@@ -13,10 +13,19 @@ use quorate::{
     runtime::history::{cluster_lock, connections},
 };
 
-use super::{assert_plans_saved_members, copy_folder, folded, says, text};
+use super::{
+    assert_plans_saved_members, copy_folder, folded, lines, resume_draft, says, screen, text,
+};
 
 fn sample(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.8").join(name)
+}
+
+#[test]
+fn a_wizard_draft_keeps_its_lines_and_names() {
+    let (_, model) = resume_draft(&sample("wizard.json"));
+    assert_eq!(lines(&model), ["deploy@127.0.9.1:1", "127.0.9.2:1", "127.0.9.3:1"]);
+    assert!(screen(&model).contains("third"));
 }
 
 #[test]
