@@ -12,8 +12,8 @@ use std::{
 
 use tempfile::TempDir;
 
-const COMMIT: &str = "81fef95184f887b4dc3406194010943a3aca4232";
-const FOLDER: &str = "target/baseline/81fef951";
+const COMMIT: &str = "da71ac2e57df63e213f7785e89913e75657ee9db";
+const FOLDER: &str = "target/baseline/da71ac2e";
 const LEFT_OUT: &str = "Left out:\n  the setup::baseline tests";
 
 /// The scripts, and a source that consists of a manifest.

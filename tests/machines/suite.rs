@@ -581,18 +581,11 @@ fn baseline() -> Vec<Test> {
         baseline::up_takes_at_most_a_tenth_longer => installed(5).benchmark(),
         baseline::check_and_status_take_at_most_a_tenth_longer => cluster(3).benchmark(),
         baseline::backup_and_restart_take_at_most_a_tenth_longer => cluster(3).benchmark(),
-        baseline::it_replays_a_new_log_and_its_saved_plan_is_applied => installed(3),
         baseline::its_cluster_needs_no_restart_and_gets_no_new_rule_or_port => with_ufw(3),
     };
     tests.extend(tests! { tui:
         any_order::a_lab_of_the_baseline_continues_and_its_report_verifies => bare(3),
     });
-    if super::setup::baseline::previous_program().is_some() {
-        tests.extend(tests! { tui: student::a_lab_from_before_the_baseline_continues => image(), });
-        tests.extend(tests! { setup:
-            baseline::the_release_before_replays_a_new_log_and_its_saved_plan_is_applied => installed(3),
-        });
-    }
     tests.extend(super::advice::consent_tests_of(&program));
     tests
 }

@@ -320,22 +320,13 @@ impl<'a> PlanText<'a> {
 
     /// A short fingerprint of the plan's scripts, changes and machines, such as `7f3a-19c2`.
     pub fn number(&self) -> String {
-        self.fingerprint(|script| script.text.clone())
-    }
-
-    /// Whether this version, or 0.6, gives the plan this number.
-    pub fn has_number(&self, number: &str) -> bool {
-        number == self.number() || number == self.fingerprint(tarball::v0_6::text_of)
-    }
-
-    fn fingerprint(&self, text_of: fn(&Script) -> String) -> String {
         let mut parts = Vec::new();
-        // The record only repeats the other tasks, and the saved plans of older releases lack it.
+        // The record only repeats the other tasks.
         let tasks = self.steps.iter().flat_map(|(_, tasks)| tasks);
         for (member, task) in tasks.filter(|(_, task)| task.id.name != task_name::APPLIED) {
-            let undo = task.undo.as_ref().map(text_of).unwrap_or_default();
+            let undo = task.undo.as_ref().map(|undo| undo.text.clone()).unwrap_or_default();
             parts.extend([member.name.to_string(), task.id.to_string()]);
-            parts.extend([text_of(&task.probe), text_of(&task.change), undo]);
+            parts.extend([task.probe.text.clone(), task.change.text.clone(), undo]);
         }
         for (member, description) in &self.machines {
             parts.extend([member.name.to_string(), description.clone()]);

@@ -384,7 +384,7 @@ pub fn differs_from_review(config: &RunConfig, overview: &Overview) -> Option<Di
     with_plan_text(config, overview, |plan| {
         let number = plan.number();
         let evidence = match &reviewed.text {
-            _ if plan.has_number(&reviewed.number) => return None,
+            _ if number == reviewed.number => return None,
             Some(text) => differences(text, &plan.ticket(), [&reviewed.number, &number]),
             None => {
                 let file = reviewed.file.display();

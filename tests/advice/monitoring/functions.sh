@@ -65,13 +65,10 @@ severity() (
 is_no_worse_than_before() {
   now=$(severity "$PROGRAM" "$@")
   [ "$now" != 0 ] || return 0
-  for older in "$QUORATE_BASELINE" "$QUORATE_PREVIOUS"; do
-    "$older" --version
-    [ "$(severity "$older" "$@")" -ge "$now" ] || { echo "$* was better in that version" && return 1; }
-  done
+  [ "$(severity "$QUORATE_BASELINE" "$@")" -ge "$now" ] || { echo "$* was better in the baseline" && return 1; }
 }
 
-# stays_green CHANGE USER: one case of the comparison with older releases. The scripts `baseline_*` together
+# stays_green CHANGE USER: one case of the comparison with the baseline. The scripts `baseline_*` together
 # cover every pair of a change, a user, a firewall and a place of the application.
 stays_green() {
   change "$1" >change.txt || { cat change.txt && return 1; }

@@ -3,19 +3,10 @@
 //! In `operator/`, `up --move-aside --confirm` has ended a cluster with a key, and set up a new one.
 //! That has got Patroni and a backup, and the plan for a new setting is saved.
 
-use std::{
-    path::{Path, PathBuf},
-    sync::Arc,
-};
+use std::path::{Path, PathBuf};
 
 use quorate::{
-    cluster::{Release, file},
     event::Ended,
-    logic::{
-        render::plan_text::{Basis, PlanText},
-        steps::{NodeFiles, SurveyedNode},
-        survey::Facts,
-    },
     runtime::history::{cluster_lock, connections},
     ui::screen::{PageId, wizard::answers::etcd},
 };
@@ -51,39 +42,6 @@ fn a_draft_of_the_first_page_keeps_its_typo_and_drops_the_unused_rows() {
 
     let shown = screen(&model);
     assert!(shown.contains("icc-etcd-2") && shown.contains("changes it to 127.0.9.2."), "{shown}");
-}
-
-#[test]
-fn a_plan_is_recognized_by_its_number_and_by_no_other() {
-    const FILE: &str = r#"version = 1
-name = "saved"
-token = "saved-0"
-tls = { ca = "/none/ca.pem", cert = "/none/etcd.pem", key = "/none/etcd-key.pem" }
-members = [{ name = "n1", address = "127.0.9.1" }]
-"#;
-    // As `quorate plan` of 0.6.0 prints them.
-    let saved = [
-        ("", "9ef0-0510"),
-        ("version = '3.6.17'", "a881-9d7e"),
-        ("version = '3.6.17', source = 'http://m/{version}'", "e054-b6a9"),
-        ("version = '3.6.17', source = 'http://jo:pw@m/{version}'", "ac4b-48c2"),
-        ("version = '3.6.17', source = 'http://jo:p!@m/etcd.tar.gz'", "6dd6-e0a7"),
-    ];
-    for (options, own_number) in saved {
-        let text = format!("{FILE}etcd = {{ {options} }}");
-        let (file::Read { cluster, .. }, etcd) =
-            file::read_all(&text, Path::new("/"), None).unwrap();
-        let etcd = Arc::new(etcd);
-        let name = &cluster.members[0].name;
-        let survey = SurveyedNode::new(Facts::assumed(Release::Bookworm), &etcd);
-        let files = NodeFiles::placeholder(cluster.tls.key_of(name), etcd);
-        let (files, surveys) = ([(name.clone(), files)].into(), [(name.clone(), survey)].into());
-
-        let plan = PlanText::new(&cluster, &files, &surveys, Basis::Surveyed);
-        for (_, number) in saved {
-            assert_eq!(plan.has_number(number), number == own_number, "{options}: {number}");
-        }
-    }
 }
 
 #[test]

@@ -29,11 +29,6 @@ pub(crate) fn program() -> Option<PathBuf> {
     env::var_os("QUORATE_BASELINE").map(PathBuf::from)
 }
 
-/// The release before the baseline.
-pub(crate) fn previous_program() -> Option<PathBuf> {
-    env::var_os("QUORATE_PREVIOUS").map(PathBuf::from)
-}
-
 fn timed_up(lab: &Lab, program: &Path) -> Duration {
     timed(lab, program, &["up"])
 }
@@ -146,32 +141,4 @@ pub(crate) fn its_cluster_needs_no_restart_and_gets_no_new_rule_or_port(lab: &La
         .assert_prints("No changes");
     assert_eq!(state(), before);
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_healthy();
-}
-
-pub(crate) fn it_replays_a_new_log_and_its_saved_plan_is_applied(lab: &Lab) {
-    exchange_plan_and_log(lab, &program().expect("a baseline"));
-}
-
-pub(crate) fn the_release_before_replays_a_new_log_and_its_saved_plan_is_applied(lab: &Lab) {
-    exchange_plan_and_log(lab, &previous_program().expect("an older build"));
-}
-
-fn exchange_plan_and_log(lab: &Lab, older: &Path) {
-    let baseline = |args: &[&str]| {
-        let mut command = isolation::command(older, lab.state());
-        let output = command.args(args).output().expect("a run");
-        assert!(output.status.success(), "{output:?}");
-        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
-    };
-    let number = |plan: &str| {
-        let rest = plan.lines().find_map(|line| line.strip_prefix("Plan ")).expect("a plan");
-        rest.split(' ').next().expect("its number").to_owned()
-    };
-    let file = lab.file();
-    let saved = number(&baseline(&["plan", &file, "--live", "--save"]));
-    lab.quorate(&["up", &file, "--plain", "--yes", "--plan", &saved]).assert_exit(0);
-
-    let replay = baseline(&["replay", "last", "--plain"]);
-    assert!(replay.contains("is healthy"), "{replay}");
-    assert!(!replay.contains("Skipped"), "{replay}");
 }

@@ -111,13 +111,6 @@ pub(super) fn hand_over(session: &mut Session, work: &str) {
     session.wait_until_gone("What should quorate do?");
 }
 
-/// Up to version 0.8, each way to hand work over has an entry in the menu.
-pub(super) fn hand_over_in_older_build(session: &mut Session, work: &str) {
-    select_in_menu(session, &format!("Let quorate {work}"));
-    press_enter_and_confirm(session);
-    session.wait_until_gone("Enter choose");
-}
-
 /// Takes the selected choice, even if it skips required work.
 pub(super) fn press_enter_and_confirm(session: &mut Session) {
     let is_warning = |line: &str| {

@@ -6,15 +6,13 @@ use tempfile::TempDir;
 
 use super::{
     by_hand::{
-        STEP_TIMEOUT_FACTOR, copy_certificates_with_f3, do_step, hand_over,
-        hand_over_in_older_build, leave_shell, open_shell, predict_in_menu, run_step, start_guided,
-        wait_for_step,
+        STEP_TIMEOUT_FACTOR, copy_certificates_with_f3, hand_over, leave_shell, open_shell,
+        predict_in_menu, run_step, start_guided, wait_for_step,
     },
     checklist::{ETCDCTL, follow_checklist},
     guided::{LOSE_DATA, backup_path, inspector, open, rejoin_by_hand, restore_by_hand},
 };
 use crate::{
-    setup::baseline,
     shared::session::{Session, isolation},
     support::{
         lab::{Lab, program},
@@ -175,44 +173,4 @@ fn assert_report_counts_all_visits(lab: &Lab) {
         assert_eq!(rows(parts), expected, "{parts:?}\n{report}");
     }
     lab.quorate(&["report", "--verify", &file]).assert_exit(0);
-}
-
-pub(crate) fn a_lab_from_before_the_baseline_continues(lab: &Lab) {
-    let older = baseline::previous_program().expect("an older build");
-    let dir = lab.dir().display().to_string();
-    let environment = [("QUORATE_STATE", lab.state())];
-    let mut command = isolation::command(&older, lab.state());
-    command.args(["practice", "up", "--yes", "--machines", "3", "--student", "Ada Lovelace"]);
-    let built = command.args(["--dir", &dir, "--subnet", &lab.subnet()]).output();
-    assert!(built.as_ref().is_ok_and(|output| output.status.success()), "{built:?}");
-    let mut session = Session::start_with_env(&older, &["up", &lab.file()], (80, 24), &environment);
-    session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
-    session.press("\r");
-    session.answer("▸ Next: Certificates", "\r");
-    predict(&mut session, "read the private key?", ("2", "no"));
-    open_shell(&mut session);
-    session.wait_longer("mkdir -p /etc/etcd", STEP_TIMEOUT_FACTOR);
-    session.press("install -D -m 644 -t /etc/etcd *.pem; chmod 600 /etc/etcd/*key.pem\r");
-    session.wait_longer("As you predicted", STEP_TIMEOUT_FACTOR);
-    hand_over_in_older_build(&mut session, "do Install on all machines");
-    // This leaves the older build's starter files.
-    session.wait_longer("etcd.default has __IP__", STEP_TIMEOUT_FACTOR);
-    session.close();
-
-    let mut session = open(lab, &["up", &lab.file()]);
-    session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
-    session.press("\r");
-    session.wait_longer("root@icc-etcd-1:~#", STEP_TIMEOUT_FACTOR);
-    do_step(lab, &mut session);
-    run_step(&mut session, "Start");
-    run_step(&mut session, "Verify");
-    hand_over(&mut session, "Do the rest");
-    session.wait_longer("Done by you: 2 of 5 steps on icc-etcd-1", STEP_TIMEOUT_FACTOR);
-    session.close();
-    let file = lab.state().join("report.md").display().to_string();
-    lab.quorate(&["report", "-o", &file]).assert_exit(0);
-    let row = lab.quorate(&["report", "--verify", &file, "--json"]);
-    for expected in [r#""Ada Lovelace""#, r#""steps_by_hand":2"#, r#""predictions_right":1"#] {
-        row.assert_exit(0).assert_prints(expected);
-    }
 }

@@ -56,7 +56,10 @@ fn numbered(edit: impl Fn(&mut Facts)) -> RunEvent {
         facts.insert(member.name.clone(), found.into());
     }
     let plan = PlanText::new(&cluster, &materials, &facts, Basis::Surveyed);
-    RunEvent::Numbered { plan: plan.number(), text: plan.ticket(), files: plan.files().to_vec() }
+    // The real number changes with every script.
+    let number = "7f3a-19c2".to_owned();
+    let text = plan.ticket().replace(&plan.number(), &number);
+    RunEvent::Numbered { plan: number, text, files: plan.files().to_vec() }
 }
 
 /// The Review page of a run whose plan can be saved.

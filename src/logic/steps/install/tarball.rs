@@ -8,7 +8,6 @@
 mod findings;
 mod scripts;
 pub(crate) mod unit;
-pub(crate) mod v0_6;
 
 use std::time::Duration;
 
