@@ -99,7 +99,11 @@ pub(crate) fn save_plan(
     }
 
     let plan = folder.join(plan_file_name(plan_id));
-    create(&plan, text, ArtifactError::OtherPlan)?;
+    // The same plan reads differently after an election, or in another version. The reviewed text stays.
+    let has_same_id = |saved: String| saved.split_whitespace().nth(1) == Some(plan_id);
+    if !input_file::read_text(&plan, FileKind::PLAN).is_ok_and(has_same_id) {
+        create(&plan, text, ArtifactError::OtherPlan)?;
+    }
     Ok(plan)
 }
 
@@ -229,6 +233,11 @@ mod tests {
         assert_eq!(fs::read_to_string(&plan).unwrap(), "a plan");
         assert_eq!(read_saved_plan(&loaded, "7f3a-19c2").as_deref(), Some("a plan"));
         assert_eq!(read_saved_plan(&loaded, "../../etc/passwd"), None);
+
+        let reviewed = "Plan 48ed-05b0 for icc-etcd\nSave a backup on icc-etcd-2\n";
+        let plan = save_plan(&loaded, "48ed-05b0", reviewed).unwrap();
+        assert!(save_plan(&loaded, "48ed-05b0", &reviewed.replace("-2", "-1")).is_ok());
+        assert_eq!(fs::read_to_string(plan).unwrap(), reviewed);
     }
 
     /// Saved by release 0.1, from the wizard's last page and by `plan --save`.

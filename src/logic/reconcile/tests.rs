@@ -2,6 +2,7 @@
 
 mod combined_faults;
 mod decisions;
+mod elections;
 mod firewall;
 mod observation;
 mod start_over;

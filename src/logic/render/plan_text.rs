@@ -11,6 +11,7 @@ use std::{
     sync::Arc,
 };
 
+use self::review::{VERSION, VERSION_FIELD};
 use crate::{
     cluster::{
         Cluster, Digest, EtcdVersion, Identity, Member, MemberName, Release,
@@ -112,6 +113,20 @@ struct Changes<'a> {
     tasks: Vec<Vec<(&'a Member, Task)>>,
     costs: Findings,
     deletions: BTreeSet<&'static str>,
+}
+
+impl Changes<'_> {
+    /// The changes without what depends on the current leader: their order, and the follower that
+    /// saves a backup.
+    fn whoever_leads(&self) -> Vec<String> {
+        let line = |(change, described): (&Change, &PlannedChange)| match change.kind {
+            ChangeKind::BackUp => "Save a backup".to_owned(),
+            _ => described.exact(),
+        };
+        let mut lines: Vec<_> = self.plan.changes.iter().zip(&self.described).map(line).collect();
+        lines.sort();
+        lines
+    }
 }
 
 /// A node's context, and its member with the longer lifetime of the cluster.
@@ -288,7 +303,8 @@ impl<'a> PlanText<'a> {
              To run this plan:\n\n    \
              quorate up {argument} --plan {number}\n\n\
              It runs only if the machines, the cluster file and the certificates have not changed\n\
-             since this review. Otherwise it tells you what has, and changes nothing.\n",
+             since this review. Otherwise it tells you what has, and changes nothing.\n\n\
+             {VERSION_FIELD}{VERSION}\n",
             text = self.render(&self.table(), Form::Ticket),
             files = files::render(&self.files),
             argument = self.argument,
@@ -333,10 +349,7 @@ impl<'a> PlanText<'a> {
         }
         parts.extend(self.moved_aside.iter().cloned());
 
-        // The order of the changes depends on the current leader.
-        let mut changes = self.change_lines();
-        changes.sort();
-        parts.extend(changes);
+        parts.extend(self.changes.iter().flat_map(Changes::whoever_leads));
 
         // Length prefixes make the concatenation unambiguous.
         let input: String = parts.iter().map(|text| format!("{} {text}\n", text.len())).collect();
@@ -362,7 +375,7 @@ impl<'a> PlanText<'a> {
             format!("{}. Moved aside: {}.\n{}\n", self.deleted(), self.moved_aside(), self.undo())
         };
 
-        // The notes change with quorate's version, and a saved plan must not.
+        // The notes are not part of the plan, so they must not appear among its differences.
         let notes: String = match form {
             Form::Ticket => String::new(),
             Form::Brief | Form::Verbose => {

@@ -21,7 +21,7 @@ use crate::{
         plan::{ChangeKind, Plan, Reason, Rules, Scope},
         reconcile::{self, Assessment, Inputs, KnownCluster, as_found},
         record::{Detail, Entry, release_note::ReleaseNote},
-        render::plan_text::{Basis, PlanText, review::differences},
+        render::plan_text::{Basis, PlanText, review},
         run_view::RunView,
         script::quote,
         steps::{
@@ -383,16 +383,35 @@ pub fn differs_from_review(config: &RunConfig, overview: &Overview) -> Option<Di
     let reviewed = config.reviewed.as_ref()?;
     with_plan_text(config, overview, |plan| {
         let number = plan.number();
-        let evidence = match &reviewed.text {
-            _ if number == reviewed.number => return None,
-            Some(text) => differences(text, &plan.ticket(), [&reviewed.number, &number]),
-            None => {
-                let file = reviewed.file.display();
-                vec![format!("There is no {file}, so quorate cannot show what has changed.")]
+        if number == reviewed.number {
+            return None;
+        }
+
+        let Some(text) = &reviewed.text else {
+            let file = reviewed.file.display();
+            let evidence = format!("There is no {file}, so quorate cannot show what has changed.");
+            let values = values!(number = number, reviewed = reviewed.number);
+            let found = findings::found(Key::PLAN_CHANGED_NOT_SAVED, None, values);
+            return Some(found.with_evidence(vec![evidence]));
+        };
+
+        let evidence = review::differences(text, &plan.ticket(), [&reviewed.number, &number]);
+        let found = match review::saved_by(text) {
+            Some(review::VERSION) => {
+                let values = values!(number = number, reviewed = reviewed.number);
+                findings::found(Key::PLAN_CHANGED, None, values)
+            }
+            other => {
+                let values = values!(
+                    number = number,
+                    reviewed = reviewed.number,
+                    saved_by = other.unwrap_or("0.9.0 or older"),
+                    version = review::VERSION
+                );
+                findings::found(Key::PLAN_CHANGED_OTHER_VERSION, None, values)
             }
         };
-        let values = values!(number = number, reviewed = reviewed.number);
-        Some(findings::found(Key::PLAN_CHANGED, None, values).with_evidence(evidence))
+        Some(found.with_evidence(evidence))
     })
 }
 

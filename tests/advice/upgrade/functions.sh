@@ -7,3 +7,6 @@ upgrade_package() {
     --extract-hook="cd \"\$1\"/var/cache/apt/archives && tar -cf '$PWD/trixie.tar' etcd-*.deb" trixie /dev/null
   on "$1" 'tar -x && dpkg --force-confold -i etcd-*.deb' <trixie.tar
 }
+
+# The number of the only saved plan.
+saved_plan() { basename icc-etcd/plan-*.txt .txt | cut -d - -f 2-; }
