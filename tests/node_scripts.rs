@@ -35,7 +35,7 @@ use quorate::{
                 peer_copy::{self, Deb, MissingItem, PeerCopy},
                 tarball,
             },
-            lock_wait, members,
+            members,
             node_lock::NodeLock,
             setup_tasks, start,
         },
@@ -286,7 +286,6 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
         [save::stream(cluster, etcd, facts), save::list(cluster, etcd, member, Scope::All)],
     );
     scripts.add("backup", [save::read_revision(cluster, etcd, facts)]);
-    scripts.add("lock wait", lock_wait::before(&Script::new("lock_database\n")));
     scripts.add("rehearsal", restore::rehearsal(cluster, facts, &snapshot(), 1));
 }
 

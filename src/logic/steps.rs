@@ -1,5 +1,6 @@
 //! Builds the tasks of each step from a node's facts and [`NodeInputs`]. This module does no I/O.
 
+pub mod activity;
 pub mod applied;
 pub mod assignment;
 pub mod backup;
@@ -12,7 +13,6 @@ pub(crate) mod files;
 pub mod firewall;
 mod inputs;
 pub mod install;
-pub mod lock_wait;
 pub mod members;
 mod node_files;
 pub mod node_lock;

@@ -18,7 +18,10 @@ use crate::{
     cluster::{Login, Member, MemberName, Secret},
     logic::{script::Script, survey},
     pki::{Set, pem},
-    runtime::engine::{Connector, Node, NodeError},
+    runtime::{
+        engine::{Connector, Node, NodeError},
+        ssh::Received,
+    },
 };
 
 /// An RSA key of 16,384 bits has 13 KB.
@@ -94,7 +97,8 @@ fn download_key(node: &mut Node, path: &str) -> Result<Secret, NodeError> {
 
     // Allocate once: growing the buffer would leave part of the key in freed memory.
     let mut bytes = Zeroizing::new(Vec::with_capacity(MAX_KEY_BYTES));
-    node.download(&script, &mut |part| {
+    node.download(&script, &mut |received| {
+        let Received::Data(part) = received else { return true };
         let fits = bytes.len() + part.len() <= MAX_KEY_BYTES;
         if fits {
             bytes.extend(part);

@@ -46,7 +46,7 @@ use std::{
 };
 
 use self::etcd_login::{Denial, LoginError};
-pub use self::{cancel::Cancel, upload::Upload};
+pub use self::{cancel::Cancel, download::Received, upload::Upload};
 
 /// A script to run on a node.
 #[derive(Clone, Copy)]
@@ -178,7 +178,7 @@ pub trait Host: Send {
         Ok(())
     }
 
-    /// Runs a script as root, and passes its standard output to `sink` as raw bytes. `sink` returns
+    /// Runs a script as root, and passes its output to `sink` as it arrives. `sink` returns
     /// `false` to cancel. The call's timeout applies to each pause in the output.
     ///
     /// # Errors
@@ -186,7 +186,7 @@ pub trait Host: Send {
     fn download(
         &mut self,
         _: Call<'_>,
-        _sink: &mut dyn FnMut(&[u8]) -> bool,
+        _sink: &mut dyn FnMut(Received<'_>) -> bool,
     ) -> Result<ScriptOutput, HostError> {
         Err(HostError::Lost { reason: "this connection cannot transfer files".to_owned() })
     }

@@ -2,7 +2,7 @@
 
 use quorate::{
     cluster::Digest,
-    runtime::ssh::{Call, Host, HostError, ssh_host::SshHost},
+    runtime::ssh::{Call, Host, HostError, Received, ssh_host::SshHost},
 };
 
 use super::{
@@ -18,12 +18,17 @@ fn as_root(script: &str) -> Call<'_> {
 pub(super) fn assert_download_is_exact(ssh: &mut SshHost) {
     let create = "umask 077; head -c 5000001 /dev/urandom | tee /run/download | sha256sum";
     let (sum, mut bytes) = (run(ssh, create).unwrap().stdout, Vec::new());
+    let mut has_reason = false;
     let output =
-        ssh.download(as_root("cat /run/download; echo reason >&2; exit 3"), &mut |chunk| {
-            bytes.extend_from_slice(chunk);
+        ssh.download(as_root("cat /run/download; echo reason >&2; exit 3"), &mut |received| {
+            match received {
+                Received::Data(chunk) => bytes.extend_from_slice(chunk),
+                Received::Message(line) => has_reason |= line == "reason",
+            }
             true
         });
     assert_eq!(output.map(|output| (output.status, output.stderr)), Ok((3, "reason".to_owned())));
+    assert!(has_reason);
     assert_eq!(format!("{}  -\n", Digest::of(&bytes)), sum);
 }
 

@@ -69,8 +69,14 @@ impl Task {
 
     /// Adds an undo script.
     #[must_use]
-    pub fn with_undo(mut self, undo: impl Into<String>) -> Self {
-        self.undo = Some(Script::new(undo));
+    pub fn with_undo(self, undo: impl Into<String>) -> Self {
+        self.with_undo_script(Script::new(undo))
+    }
+
+    /// Like [`Self::with_undo`], for a script with a timeout of its own.
+    #[must_use]
+    pub fn with_undo_script(mut self, undo: Script) -> Self {
+        self.undo = Some(undo);
         self
     }
 

@@ -125,10 +125,10 @@ fn remove_packages() -> Task {
     let change = Script::builder()
         .include(FORGET_UNIT)
         .line("set -e")
-        .include(apt::remove_script())
+        .include(apt::remove_script().text)
         .line("forget_unit")
         .build()
-        .with_timeout(Duration::from_mins(5));
+        .with_timeout(Duration::from_mins(10));
     Task::new(STEP, task_name::PACKAGES, "Remove the packages", probe.build(), change)
 }
 

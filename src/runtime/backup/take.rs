@@ -23,6 +23,7 @@ use crate::{
         script::{Script, layout::ROOT_USER_CERT},
         steps::{
             ExistingCluster,
+            activity::Activity,
             backup::{
                 save,
                 snapshot::{Alarm, is_database_copy},
@@ -33,8 +34,8 @@ use crate::{
         survey::Facts,
     },
     runtime::{
-        engine::{Node, node::NodeError},
-        ssh::etcd_login::Denial,
+        engine::Node,
+        ssh::{Received, etcd_login::Denial},
     },
 };
 
@@ -188,7 +189,9 @@ fn sources<'a>(
         sources.iter_mut().filter(|login| login.facts.running().is_none())
     {
         let script = save::read_revision(&nodes.cluster, &nodes.etcd, facts);
-        let output = await_lock(node, &script, progress).and_then(|()| node.run(&script));
+        let name = node.name().clone();
+        let output = node.follow(&script, &mut |line| report_wait(&name, line, progress));
+        let output = output.and_then(|output| node.require_success(output));
         facts.queries.inspection.revision =
             output.ok().and_then(|output| output.trim().parse().ok());
     }
@@ -225,11 +228,11 @@ pub(super) fn cluster_id(nodes: &Nodes, surveyed: &[SurveyedLogin<'_>]) -> Optio
     existing.map(|existing| existing.id).or(only.copied())
 }
 
-fn await_lock(node: &mut Node, script: &Script, progress: Progress<'_>) -> Result<(), NodeError> {
-    let name = node.name().clone();
-    node.await_lock_for(script, &mut |activity| {
-        progress(Update::Notice(format!("{name} is {activity}.")));
-    })
+/// Tells the user if this line of a script reports that it waits for the database lock.
+fn report_wait(node: &MemberName, line: &str, progress: Progress<'_>) {
+    if let Some(activity @ Activity::AwaitsDatabaseLock) = Activity::parse(line) {
+        progress(Update::Notice(format!("{node} is {activity}.")));
+    }
 }
 
 fn download(
@@ -240,10 +243,16 @@ fn download(
     progress: Progress<'_>,
 ) -> Result<PartialFile, BackupError> {
     let mut file = PartialFile::create(dir, expected)?;
-    await_lock(node, script, progress)?;
     let mut written = Ok(());
     let name = &node.name().clone();
-    let output = node.download(script, &mut |bytes| {
+    let output = node.download(script, &mut |received| {
+        let bytes = match received {
+            Received::Data(bytes) => bytes,
+            Received::Message(line) => {
+                report_wait(name, line, progress);
+                return true;
+            }
+        };
         written = if file.bytes > expected.saturating_add(MAX_GROWTH_BYTES) {
             Err(BackupError::node(name, &"the snapshot is far larger than the database"))
         } else {

@@ -63,11 +63,6 @@ pub trait Connector: Send + Sync {
         Ok(Tunnel { host: self.connect(member, &Cancel::default())?.host, address: None })
     }
 
-    /// Opens a further root shell, unless that would need the user.
-    fn connect_silently(&self, _: &Member, _: &Cancel) -> Option<Box<dyn Host>> {
-        None
-    }
-
     /// Where to keep root shells for later. By default, they last only as long as the result.
     fn kept_nodes(&self) -> KeptNodes {
         KeptNodes::default()

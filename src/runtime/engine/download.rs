@@ -66,10 +66,10 @@ const DOWNLOADERS: [Downloader; 2] = [
 const TIMEOUT: Duration = Duration::from_mins(30);
 /// A source that is silent from the start is not worth a second timeout.
 const FIRST_CONTACT_PATIENCE: Duration = Duration::from_secs(9);
-/// The pauses before further attempts, here and on the nodes.
+/// The pauses before further attempts, here and in a node's trial download.
 pub(super) const RETRY_PAUSES: [Duration; 3] =
     [Duration::from_secs(1), Duration::from_secs(2), Duration::from_secs(4)];
-pub(super) const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The nodes' threads take turns, so all but the first find the archive in the cache.

@@ -5,11 +5,8 @@
 use super::{Connector, exec::root_call};
 use crate::{
     cluster::{Member, MemberName},
-    logic::{
-        script::Script,
-        steps::lock_wait::{self, LockWait},
-    },
-    runtime::ssh::{Cancel, Host, HostError, ScriptOutput, Upload},
+    logic::script::Script,
+    runtime::ssh::{Cancel, Host, HostError, Received, ScriptOutput, Upload},
 };
 
 pub struct Node {
@@ -102,28 +99,22 @@ impl Node {
     /// # Errors
     /// If the script did not finish.
     pub fn output(&mut self, script: &Script) -> Result<ScriptOutput, NodeError> {
-        let no_result = || HostError::Lost { reason: "the script gave no result".to_owned() };
-        let outputs = self.host.run(&[root_call(script)], &mut |_, _, _| {});
-        let output = outputs.and_then(|mut outputs| outputs.pop().ok_or_else(no_result));
-        output.map_err(|error| self.error(Failure::Host(error)))
+        self.follow(script, &mut |_| {})
     }
 
-    /// If `script` takes the database lock, waits a while for it. `on_wait` gets a clause if the lock is busy.
+    /// Like [`Self::output`], but also passes each line to `on_line` as it arrives.
     ///
     /// # Errors
-    /// If the connection fails.
-    pub fn await_lock_for(
+    /// If the script did not finish.
+    pub fn follow(
         &mut self,
         script: &Script,
-        on_wait: &mut dyn FnMut(&str),
-    ) -> Result<(), NodeError> {
-        let Some(wait) = lock_wait::before(script) else { return Ok(()) };
-        let outputs = self.host.run(&[root_call(&wait)], &mut |_, _, line| {
-            if let Some(LockWait::Began(activity)) = lock_wait::parse(line) {
-                on_wait(activity);
-            }
-        });
-        outputs.map(drop).map_err(|error| self.error(Failure::Host(error)))
+        on_line: &mut dyn FnMut(&str),
+    ) -> Result<ScriptOutput, NodeError> {
+        let no_result = || HostError::Lost { reason: "the script gave no result".to_owned() };
+        let outputs = self.host.run(&[root_call(script)], &mut |_, _, line| on_line(line));
+        let output = outputs.and_then(|mut outputs| outputs.pop().ok_or_else(no_result));
+        output.map_err(|error| self.error(Failure::Host(error)))
     }
 
     /// Uploads the file that `script` needs, if any. `progress` gets the bytes sent and the total.
@@ -143,15 +134,14 @@ impl Node {
         result.map_err(|error| self.error(Failure::Host(error)))
     }
 
-    /// Runs a script as root, and passes its standard output to `sink`, which returns `false` to
-    /// cancel.
+    /// Runs a script as root, and passes its output to `sink`, which returns `false` to cancel.
     ///
     /// # Errors
     /// If the script did not finish.
     pub fn download(
         &mut self,
         script: &Script,
-        sink: &mut dyn FnMut(&[u8]) -> bool,
+        sink: &mut dyn FnMut(Received<'_>) -> bool,
     ) -> Result<ScriptOutput, NodeError> {
         let output = self.host.download(root_call(script), sink);
         output.map_err(|error| self.error(Failure::Host(error)))

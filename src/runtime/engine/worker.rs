@@ -2,7 +2,6 @@
 //! fails only that node.
 
 mod by_hand;
-mod download;
 mod former_member;
 mod interruptions;
 mod node_lock;

@@ -28,7 +28,7 @@ use crate::{
     runtime::{
         engine::{ConnectFailure, Connection},
         ssh::{
-            ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream,
+            ByteStream, Call, Cancel, Host, HostError, Received, ScriptOutput, Stream,
             connect::{AuthMethod, RootAccess},
         },
     },
@@ -80,10 +80,10 @@ impl Host for LocalHost {
     fn download(
         &mut self,
         call: Call<'_>,
-        sink: &mut dyn FnMut(&[u8]) -> bool,
+        sink: &mut dyn FnMut(Received<'_>) -> bool,
     ) -> Result<ScriptOutput, HostError> {
         let output = self.run(&[call], &mut |_, _, _| {})?.remove(0);
-        sink(output.stdout.as_bytes());
+        sink(Received::Data(output.stdout.as_bytes()));
         Ok(output)
     }
 

@@ -14,11 +14,19 @@ use super::{
 /// The limit on output before the script starts, such as a login banner.
 const MAX_BANNER_BYTES: usize = 256 * 1024;
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Received<'a> {
+    /// Raw bytes from the script's standard output.
+    Data(&'a [u8]),
+    /// A line from its standard error.
+    Message(&'a str),
+}
+
 /// Runs the script on a channel that is running `sh -s`.
 pub(super) fn receive(
     channel: &mut Channel,
     call: Call<'_>,
-    sink: &mut dyn FnMut(&[u8]) -> bool,
+    sink: &mut dyn FnMut(Received<'_>) -> bool,
     keep_lock: &mut dyn FnMut() -> Result<(), HostError>,
 ) -> Result<ScriptOutput, HostError> {
     let marker = script_runner::nonce()?;
@@ -37,15 +45,18 @@ pub(super) fn receive(
         keep_lock()?;
         eof = channel_io::pump(channel, &mut input, deadline, &mut |stream, bytes| {
             if stream == Stream::Err {
-                stderr.feed(bytes, &mut |_| ());
+                stderr.feed(bytes, &mut |line| {
+                    is_wanted = is_wanted && sink(Received::Message(line));
+                });
             } else if let Some(seen) = &mut banner {
                 seen.extend_from_slice(bytes);
                 if let Some(index) = memmem::find(seen, begin.as_bytes()) {
-                    is_wanted = sink(&seen.split_off(index + begin.len()));
+                    let data = seen.split_off(index + begin.len());
+                    is_wanted = is_wanted && sink(Received::Data(&data));
                     banner = None;
                 }
             } else {
-                is_wanted = is_wanted && sink(bytes);
+                is_wanted = is_wanted && sink(Received::Data(bytes));
                 deadline = Instant::now() + call.timeout;
             }
         })?;

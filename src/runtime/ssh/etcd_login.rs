@@ -15,7 +15,7 @@ use std::{
 use zeroize::Zeroizing;
 
 use super::{
-    ByteStream, Call, Host, HostError, ScriptOutput, Stream, Upload,
+    ByteStream, Call, Host, HostError, Received, ScriptOutput, Stream, Upload,
     prompt::{Prompt, Reply},
 };
 use crate::cluster::Secret;
@@ -206,7 +206,7 @@ impl<H: Host> Host for LoginHost<H> {
     fn download(
         &mut self,
         call: Call<'_>,
-        sink: &mut dyn FnMut(&[u8]) -> bool,
+        sink: &mut dyn FnMut(Received<'_>) -> bool,
     ) -> Result<ScriptOutput, HostError> {
         let script = self.scripts(&[call]).pop().flatten();
         self.host.download(replace_script(call, script.as_ref()), sink)

@@ -11,7 +11,7 @@ use std::{
 use tracing::{info, warn};
 
 use super::{
-    ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, Upload,
+    ByteStream, Call, Cancel, Host, HostError, Received, ScriptOutput, Stream, Upload,
     auth::Needs,
     channel_source::{ChannelSource, Overflow},
     connect::{ConnectError, ConnectionInfo, HostSpec, RootAccess},
@@ -325,7 +325,7 @@ impl Host for SshHost {
     fn download(
         &mut self,
         call: Call<'_>,
-        sink: &mut dyn FnMut(&[u8]) -> bool,
+        sink: &mut dyn FnMut(Received<'_>) -> bool,
     ) -> Result<ScriptOutput, HostError> {
         let mut channel = self.open_root_channel()?;
         download::receive(&mut channel, call, sink, &mut self.heartbeat())

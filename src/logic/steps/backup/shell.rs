@@ -18,6 +18,9 @@ use crate::{
 /// Defines the shell functions `checksum_in`, `matches_checksum` and `is_intact`.
 pub(super) const VERIFY: &str = include_str!("verify.sh");
 
+/// Defines the shell function `lock_database`, which needs `fail`.
+pub(crate) const DATABASE_LOCK: &str = include_str!("database_lock.sh");
+
 /// Defines a fallback for `cmp`, which minimal images lack. Only `copy_database` needs it, so the
 /// backup timer's script leaves it out.
 const CMP: &str = include_str!("cmp.sh");
@@ -76,6 +79,7 @@ fn functions(data: &str, tools: &str, ctl: &str, failure: &str) -> String {
         .include(DURABLE)
         .include(inspect::REVISION)
         .include(VERIFY)
+        .include(DATABASE_LOCK)
         .include(include_str!("shell.sh"))
         .into()
 }

@@ -10,12 +10,6 @@ snapshot_tool() {
 
 error_in() { printf '%s\n' "$1" | grep -m 1 '^Error\|^panic' || printf '%s\n' "$1" | tail -n 1; }
 
-# A snapshot and a defragmentation at the same time can freeze the member.
-lock_database() {
-  exec 8>/run/quorate-database.lock
-  flock -w 600 8 || fail 'another backup or defragmentation has been running for 10 minutes'
-}
-
 # require_space DIR BYTES: on etcd's own disk, room for its WAL has to remain.
 require_space() {
   needed=$(($2 / 1024 + 1024))

@@ -11,6 +11,7 @@ use crate::{
             layout::{DATA_DIR_ENTRIES, quoted_data_dir},
             task_name,
         },
+        steps::backup::shell::DATABASE_LOCK,
         survey::{Facts, wal},
     },
 };
@@ -119,8 +120,12 @@ pub fn remove_leftovers(facts: &Facts) -> Option<Task> {
         r#"for path; do [ ! -e "$path" ] || { echo "$path is left from an interrupted run"; exit 1; }; done"#,
     );
     // A restore that was killed may still be writing them.
-    let change = paths.line(r#"flock /run/quorate-database.lock rm -rf -- "$@""#);
-    let change = change.build().with_timeout(Duration::from_mins(10));
+    let change = paths
+        .line(r#"fail() { echo "$*" >&2; exit 1; }"#)
+        .include(DATABASE_LOCK)
+        .line("lock_database")
+        .line(r#"rm -rf -- "$@""#);
+    let change = change.build().with_timeout(Duration::from_mins(20));
     let title = "Delete what an interrupted run has left";
     Some(Task::new(Step::Configure, task_name::LEFTOVERS, title, probe.build(), change))
 }

@@ -134,7 +134,7 @@ pub(super) fn install_packages(facts: &Facts) -> Task {
     )
     .with_command(format!("apt-get install -y {}", package_names(facts).join(" ")))
     .with_caption(format!("apt-get install {}", package_names(facts).join(" ")))
-    .with_undo(remove_script())
+    .with_undo_script(remove_script())
     .passed_in_survey(is_installed(facts))
     .locks_apt(!is_installed(facts))
     .with_resurvey()
@@ -143,8 +143,10 @@ pub(super) fn install_packages(facts: &Facts) -> Task {
 /// The packages that [`crate::logic::steps::reset`] removes on request.
 pub const PACKAGES: &str = "etcd-server etcd-client";
 
-pub(crate) fn remove_script() -> String {
-    format!("DEBIAN_FRONTEND=noninteractive apt-get remove -y -q {PACKAGES}\n")
+pub(crate) fn remove_script() -> Script {
+    let remove = format!("env DEBIAN_FRONTEND=noninteractive apt-get remove -y -q {PACKAGES}");
+    let script = retry_function(LOCK_MESSAGE).line(format!("retry {remove} || exit"));
+    script.build().with_timeout(INSTALL_TIMEOUT)
 }
 
 /// Unmasks the unit. `reset` needs this too, because an interrupted installation leaves it masked.

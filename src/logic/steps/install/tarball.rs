@@ -243,13 +243,6 @@ pub(crate) fn create_user() -> Task {
         .with_caption("useradd --system etcd")
 }
 
-/// Prints how much of the archive has arrived. Prints nothing with apt, which reports that itself.
-pub fn downloaded_bytes() -> Script {
-    Script::new(format!(
-        "[ -x /usr/lib/apt/apt-helper ] || stat -c %s {STAGING_DIR}/*.tar.gz || :\n"
-    ))
-}
-
 fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&SplitUrl>) -> Task {
     let dir = format!("{RELEASES_DIR}/{version}");
     let probe = format!(

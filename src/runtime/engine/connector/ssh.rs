@@ -322,10 +322,6 @@ impl Connector for SshConnector {
         Ok(Tunnel { host: self.with_etcd_login(ssh, &cancel), address })
     }
 
-    fn connect_silently(&self, member: &Member, cancel: &Cancel) -> Option<Box<dyn Host>> {
-        Some(self.non_interactive().connect(member, cancel).ok()?.host)
-    }
-
     fn kept_nodes(&self) -> KeptNodes {
         self.kept_nodes.clone().unwrap_or_default()
     }

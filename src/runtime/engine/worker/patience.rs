@@ -7,7 +7,7 @@ use std::{
 };
 
 use crate::runtime::ssh::{
-    ByteStream, Call, Host, HostError, ScriptOutput, Stream, Upload,
+    ByteStream, Call, Host, HostError, Received, ScriptOutput, Stream, Upload,
     etcd_login::{Denial, LoginError},
 };
 
@@ -55,7 +55,7 @@ impl Host for PatientHost {
     fn download(
         &mut self,
         call: Call<'_>,
-        sink: &mut dyn FnMut(&[u8]) -> bool,
+        sink: &mut dyn FnMut(Received<'_>) -> bool,
     ) -> Result<ScriptOutput, HostError> {
         self.host.download(call, sink)
     }

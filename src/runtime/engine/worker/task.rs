@@ -12,11 +12,7 @@ use crate::{
         diagnose,
         findings::{self, Key, values},
         script::{Task, task::probe_passed, task_name},
-        steps::{
-            self,
-            lock_wait::{self, LockWait},
-            start,
-        },
+        steps::{self, activity::Activity, start},
     },
     runtime::{
         engine::{exec::output_lines, job::JobResult, message::Message},
@@ -85,11 +81,7 @@ impl Worker {
         let id = task.id.clone();
         self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
         let started_at = Instant::now();
-        let answers = if id.name == task_name::UNPACK && task.change.upload.is_none() {
-            self.run_download(task)
-        } else {
-            self.run_task(task).and_then(|answers| self.reprobe_start(task, answers))
-        };
+        let answers = self.run_task(task).and_then(|answers| self.reprobe_start(task, answers));
 
         let outcome = match answers.as_deref() {
             Ok([change, probe]) if change.status == 0 && probe.status == 0 => {
@@ -130,19 +122,22 @@ impl Worker {
         let reports = self.reports.clone();
         let mut filter = ProgressFilter::default();
         let mut output = TaskOutput::new(node.clone(), task.id.clone(), reports.clone());
-        let wait = lock_wait::before(&task.change);
-        let scripts: Vec<_> = wait.iter().chain([&task.change, &task.probe]).collect();
-        let change_index = usize::from(wait.is_some());
 
-        let mut last_wait = None;
-        let answers = self.run(&scripts, &mut |index, _, line| {
-            if let Some(wait) = lock_wait::parse(line)
-                && last_wait.replace(wait) != Some(wait)
-            {
-                let _ = reports.send(Message::Event(wait_event(&node, task, wait).into()));
+        let mut last_activity = None;
+        let answers = self.run(&[&task.change, &task.probe], &mut |index, _, line| {
+            if let Some(activity) = Activity::parse(line) {
+                // apt repeats its message every second.
+                let previous = last_activity.replace(activity);
+                if previous != Some(activity) || !activity.is_from_apt() {
+                    let event = activity_event(&node, task, activity);
+                    let _ = reports.send(Message::Event(event.into()));
+                }
+                if !activity.is_from_apt() {
+                    return;
+                }
             }
             match steps::install::parse_progress(line) {
-                _ if index != change_index => {}
+                _ if index != 0 => {}
                 Some((percent, doing)) if filter.should_emit(percent, &doing) => {
                     let node = node.clone();
                     let event = RunEvent::Progress { node, task: task.id.clone(), percent, doing };
@@ -153,7 +148,7 @@ impl Worker {
             }
         });
         output.finish();
-        Ok(answers?.into_iter().skip(change_index).collect())
+        answers
     }
 
     /// If etcd was started but its probe has failed, waits for the process and probes it again.
@@ -190,6 +185,7 @@ impl Worker {
         );
 
         let mut output = output_lines(change);
+        output.retain(|line| Activity::parse(line).is_none_or(Activity::is_from_apt));
         steps::install::apt::drop_outlasted_locks(&task.change, took, &mut output);
         let error = if change.status == 0 {
             output.extend(output_lines(probe));
@@ -257,14 +253,13 @@ impl Worker {
     }
 }
 
-fn wait_event(node: &MemberName, task: &Task, wait: LockWait) -> RunEvent {
-    let node = node.clone();
-    match wait {
-        LockWait::Began(activity) => RunEvent::Waiting { node, doing: activity.to_owned() },
+fn activity_event(node: &MemberName, task: &Task, activity: Activity) -> RunEvent {
+    let (node, doing) = (node.clone(), activity.to_string());
+    match activity {
         // The screen shows no activity that is complete.
-        LockWait::Ended => {
-            let doing = "waiting for the lock".to_owned();
+        Activity::HasDatabaseLock => {
             RunEvent::Progress { node, task: task.id.clone(), percent: 100, doing }
         }
+        _ => RunEvent::Waiting { node, doing },
     }
 }

@@ -92,7 +92,7 @@ fn install_offline(from: &MemberName, debs: &[Deb]) -> Task {
         Script::new(INSTALLED_PROBE),
         change.build().with_timeout(TRANSFER_TIMEOUT),
     )
-    .with_undo(apt::remove_script())
+    .with_undo_script(apt::remove_script())
     .locks_apt(true)
     .with_resurvey()
 }

@@ -9,9 +9,23 @@ fetch_with_apt() {
     )
   } 4>&1 || retry_without_apt "$1" "$2"
 }
+# Unlike apt, curl and wget report no progress, so the reader of their error reports the file's size.
+fetch_with_progress() {
+  {
+    said=$({ fetch_directly "$1" "$2" || echo "$said"; } |
+      while timeout 5 cat; [ $? = 124 ]; do echo "download: $(stat -c %s "$2") bytes" >&4; done)
+  } 4>&1
+  [ -z "$said" ]
+}
 fetch() {
-  if [ -x "$apt_helper" ]; then fetch_with_apt "$1" "$2"; else fetch_directly "$1" "$2"; fi && return
-  # What has come of the archive stays for the next try.
+  for pause in 1 2 4 none; do
+    if [ -x "$apt_helper" ]; then fetch_with_apt "$1" "$2"; else fetch_with_progress "$1" "$2"; fi && return
+    # Preflight has reached the server, so even a failure of DNS may pass. A refusal will not.
+    case $pause,$said in none,* | *': 40'[134]* | *'Invalid response from proxy'* | *'neither curl nor wget'*) break ;; esac
+    echo 'download: retrying'
+    sleep "$pause"
+  done
+  # What has come of the archive stays for the next run.
   [ -s "$file" ] || refuse "$said"
   echo "$said"
   exit 1

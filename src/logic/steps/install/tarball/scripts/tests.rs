@@ -9,7 +9,7 @@ use std::{
 };
 
 use super::*;
-use crate::logic::script::node_shell;
+use crate::logic::{script::node_shell, steps::activity::Activity};
 
 const VERSION: EtcdVersion = EtcdVersion::new(3, 6, 17);
 
@@ -176,6 +176,23 @@ fn without_apt_curl_or_wget_downloads_and_a_node_with_neither_says_so() {
             assert_eq!(passed, error.is_none(), "without {missing}: {output}");
             assert!(output.contains(error.unwrap_or_default()), "without {missing}: {output}");
         }
+    }
+}
+
+#[test]
+fn a_download_is_repeated_after_a_failure_but_not_after_a_refusal() {
+    let dir = tempfile::tempdir().unwrap();
+    let script = install_from_url(&url("http://127.0.0.1:1", VERSION), VERSION);
+    for (status, retries) in [(503, 3), (401, 0), (403, 0), (404, 0)] {
+        let mocks = format!(
+            "sleep() {{ :; }}; curl() {{ cat >/dev/null; echo 'curl: (22) {status}' >&2; return 22; }}\n"
+        );
+        let script = mocks + &script.replace("/usr/lib/apt/", "/nonexistent/");
+        let (passed, output) = run(&script, &dir.path().join("etcd"));
+
+        let activities: Vec<_> = output.lines().filter_map(Activity::parse).collect();
+        assert_eq!(activities, vec![Activity::RetriesDownload; retries], "{output}");
+        assert!(!passed && output.ends_with(&format!("SHA256SUMS: {status}\n")), "{output}");
     }
 }
 
