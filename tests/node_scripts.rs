@@ -167,7 +167,9 @@ fn configurations() -> [Arc<Etcd>; 3] {
     full.version = Some(RELEASE);
     full.source = Source::Mirror("https://jo:secret@mirror.example/etcd".to_owned());
     full.client_ca = Some("client-ca.pem".into());
-    full.backup = Some(quorate::cluster::backup::BackupPolicy::default());
+    let mut policy = quorate::cluster::backup::BackupPolicy::default();
+    policy.after = quorate::cluster::backup::AfterCommand::new("cp -t /mnt");
+    full.backup = Some(policy);
     full.settings.insert("snapshot-count".to_owned(), "10000".to_owned());
     (uploaded.version, uploaded.source) = (Some(RELEASE), Source::Folder("releases".into()));
     [Etcd::default(), full, uploaded].map(Arc::new)

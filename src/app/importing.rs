@@ -14,7 +14,7 @@ use super::{
     launch::open_certificates,
 };
 use crate::{
-    cluster::{Cluster, Member, url_login},
+    cluster::{Cluster, Member, backup::hide_after, url_login},
     event::{
         Finding,
         words::{count, number},
@@ -112,7 +112,7 @@ impl PendingImport {
                 members.join(", ")
             ),
             notes: notes.iter().cloned().chain(warning).collect(),
-            file: url_login::hide(&file).into_owned(),
+            file: hide_after(&url_login::hide(&file)),
             key_question: keys.map(|keys| {
                 format!(
                     "`status` and the cluster page need {keys}. Anyone with a key can read and write \

@@ -1,5 +1,10 @@
 //! Scheduled backups: the `[backup]` table of the cluster file.
 
+mod after;
+
+pub use self::after::AfterCommand;
+pub(crate) use self::after::hide_after;
+
 /// Where a node keeps its backups, unless the cluster file names another directory.
 pub const DEFAULT_DIR: &str = "/var/backups/etcd";
 
@@ -14,7 +19,7 @@ pub struct BackupPolicy {
     /// An absolute path on the nodes.
     pub dir: String,
     /// A shell command that gets each finished backup's path as `$1`.
-    pub after: Option<String>,
+    pub after: Option<AfterCommand>,
 }
 
 impl Default for BackupPolicy {

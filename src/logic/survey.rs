@@ -108,6 +108,7 @@ fn build(name: &str, address: &str, peers: &[String], data_dir: &str) -> Script 
         .var("state_dir", STATE_DIR)
         .var("backup_script", layout::BACKUP_SCRIPT)
         .var("fallback_backup_script", layout::FALLBACK_BACKUP_SCRIPT)
+        .var("backup_after", layout::BACKUP_AFTER)
         .var("backup_ledger", layout::BACKUP_LEDGER)
         .var("key_list", settings::KEY_LIST_PREFIX)
         .var("kept_list", settings::KEPT_LIST_PREFIX)

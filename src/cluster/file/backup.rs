@@ -7,7 +7,7 @@ use super::{
     etcd::{is_absolute_path, unsafe_path_char},
     table::{Located, Table},
 };
-use crate::cluster::backup::{BackupPolicy, check_schedule};
+use crate::cluster::backup::{AfterCommand, BackupPolicy, check_schedule};
 
 pub(super) fn policy(root: &Table<'_>, data_dir: &Path) -> Result<Option<BackupPolicy>, FileError> {
     let Some(table) = root.table("backup", "in [backup]")? else { return Ok(None) };
@@ -39,8 +39,7 @@ pub(super) fn policy(root: &Table<'_>, data_dir: &Path) -> Result<Option<BackupP
         text.trim_end_matches('/').clone_into(&mut policy.dir);
     }
 
-    let after = table.text("after")?.map(|after| after.value.trim().replace("\r\n", "\n"));
-    policy.after = after.filter(|command| !command.is_empty());
+    policy.after = table.text("after")?.and_then(|after| AfterCommand::new(&after.value));
     Ok(Some(policy))
 }
 

@@ -145,7 +145,7 @@ fn backup(policy: &BackupPolicy) -> Vec<String> {
         format!("keep = {}", policy.keep),
         line("dir", &policy.dir),
     ];
-    lines.extend(policy.after.iter().map(|command| line("after", command)));
+    lines.extend(policy.after.iter().map(|command| line("after", command.reveal())));
     lines
 }
 

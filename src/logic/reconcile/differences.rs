@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use itertools::Itertools;
 
+use super::file_version::after_checksum;
 use crate::{
     cluster::{
         Address, Cluster, EtcdVersion, Member, MemberName, backup::BackupPolicy, file::flag_name,
@@ -15,7 +16,6 @@ use crate::{
         script::task_name,
         steps::{
             ExistingCluster, NodeInputs, Role, SurveyedNode,
-            backup::schedule,
             configure::{client_address, env_file},
         },
         survey::{
@@ -221,14 +221,8 @@ fn is_implied_setting(key: &str, member: &Member, facts: &Facts, inputs: &NodeIn
 
 fn backups(node: &MemberName, facts: &Facts, inputs: &NodeInputs) -> Vec<Difference> {
     let wanted = inputs.etcd.backup.as_ref().map(|policy| {
-        let BackupPolicy { schedule, keep, dir, .. } = policy.clone();
-        InstalledSchedule {
-            schedule,
-            keep,
-            dir,
-            after: schedule::after_command(policy),
-            prunable: 0,
-        }
+        let BackupPolicy { schedule, keep, dir, after } = policy.clone();
+        InstalledSchedule { schedule, keep, dir, after, prunable: 0 }
     });
 
     let mut all = match (&facts.backup_schedule, &wanted) {
@@ -250,7 +244,7 @@ fn backup_timer(
     let mut all = vec![Difference::new(Subject::BackupTimer, old.map(summary), new.map(summary))];
     if let Some(new) = new {
         let subject = Subject::BackupSetting { key: "after".to_owned() };
-        all.push(Difference::new(subject, None, new.after.clone()));
+        all.push(Difference::new(subject, None, new.after.as_ref().map(after_checksum)));
     }
     all
 }
@@ -275,7 +269,7 @@ fn backup_settings(
         setting("schedule", |timer| Some(timer.schedule.clone())),
         keep,
         setting("dir", |timer| Some(timer.dir.clone())),
-        setting("after", |timer| timer.after.clone()),
+        setting("after", |timer| timer.after.as_ref().map(after_checksum)),
     ]
 }
 

@@ -9,11 +9,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Inputs;
 use crate::{
-    cluster::{Cluster, Digest, MemberName, backup::BackupPolicy, firewall::FirewallPolicy},
+    cluster::{
+        Cluster, Digest, MemberName,
+        backup::{AfterCommand, BackupPolicy},
+        firewall::FirewallPolicy,
+    },
     logic::{
         record::change::{Difference, Subject},
         steps::{NodeFiles, SurveyedNode},
-        survey::records::{FileVersion, ReplacedValue},
+        survey::records::{COPY_ARGUMENT, FileVersion, ReplacedValue},
     },
 };
 
@@ -51,7 +55,7 @@ impl FileVersion {
             lines.extend(etcd.variables().map(|(key, value)| format!("{key}={value}")));
             if let Some(BackupPolicy { schedule, keep, dir, after }) = &etcd.backup {
                 lines.push(format!("backup {schedule} {keep} {dir}"));
-                lines.extend(after.clone());
+                lines.extend(after.iter().map(|command| command.reveal().to_owned()));
             }
         }
 
@@ -133,7 +137,25 @@ fn fingerprint(difference: &Difference, side: Side) -> u32 {
     };
 
     let value = if side == Side::Old { old } else { new };
-    let text = value.as_ref().map_or_else(|| name.clone(), |value| format!("{name}={value}"));
+    match value {
+        Some(checksum) if name == AFTER => {
+            u32::from_str_radix(checksum, 16).unwrap_or_else(|_| short_hash(checksum))
+        }
+        Some(value) => short_hash(&format!("{name}={value}")),
+        None => short_hash(&name),
+    }
+}
+
+/// The name under which the command in `after` is hashed.
+const AFTER: &str = "backup after";
+
+/// What a [`Difference`] has instead of the command in `after`: its [`fingerprint`].
+pub(super) fn after_checksum(command: &AfterCommand) -> String {
+    let argument = if command.names_backup() { "" } else { COPY_ARGUMENT };
+    format!("{:08x}", short_hash(&format!("{AFTER}={}{argument}", command.reveal())))
+}
+
+fn short_hash(text: &str) -> u32 {
     let [a, b, c, d, ..] = openssl::sha::sha256(text.as_bytes());
     u32::from_be_bytes([a, b, c, d])
 }

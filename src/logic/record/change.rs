@@ -224,7 +224,9 @@ impl Difference {
             Subject::CertificateNames => write!(f, "new names {new}"),
             Subject::BackupTimer => write!(f, "scheduled backups {old} → {new}"),
             Subject::BackupSetting { key } if self.new.is_none() => write!(f, "`{key}` removed"),
-            Subject::BackupSetting { key } if key == "after" => write!(f, "`after` runs `{new}`"),
+            Subject::BackupSetting { key } if key == "after" => {
+                write!(f, "`after` runs the command with checksum {new}")
+            }
             Subject::BackupSetting { key } => write!(f, "{key} {old} → {new}"),
             Subject::DataDir => write!(f, "data_dir {old} → {new}"),
             Subject::ClientAddress => write!(f, "client_address {old} → {new}"),

@@ -13,7 +13,7 @@ use crate::{
     base::sanitize,
     cluster::{Cluster, Identity},
     logic::{
-        script::fill,
+        script::{fill, layout::BACKUP_AFTER},
         steps::{NodeContext, install::tarball},
     },
 };
@@ -50,6 +50,7 @@ pub fn manifest(cluster: &Cluster, nodes: &[NodeContext<'_>], basis: Basis) -> S
             ("BASIS", &basis),
             ("COPIES", &nodes.iter().map(files_to_copy).collect::<String>()),
             ("MIRROR_LOGIN", &nodes.first().and_then(login_to_write).unwrap_or_default()),
+            ("AFTER", &nodes.first().and_then(after_to_write).unwrap_or_default()),
             ("MEMBERS", &names.join(", ")),
             // The ordering arrows (`->`) make Puppet skip all resources after one that fails.
             ("RESOURCES", &format!("  {}", declarations.join("  -> "))),
@@ -80,6 +81,16 @@ fn login_to_write(node: &NodeContext<'_>) -> Option<String> {
         format!(
             "#\n# On every machine, write the mirror's USER:PASSWORD, as it is in the URL, to\n\
              # {MIRROR_LOGIN_FILE}, with mode 0600.\n"
+        )
+    })
+}
+
+/// Comment lines that ask for the command in `after`, if there is one.
+fn after_to_write(node: &NodeContext<'_>) -> Option<String> {
+    node.files.etcd.backup.as_ref()?.after.as_ref().map(|_| {
+        format!(
+            "#\n# On every machine, write the command in the cluster file's `after` to\n\
+             # {BACKUP_AFTER}, with mode 0600.\n"
         )
     })
 }

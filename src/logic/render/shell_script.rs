@@ -1,7 +1,8 @@
 //! `plan --as sh`: exports the setup as one shell script that needs only `ssh`.
 //!
 //! The script runs the same tasks as the engine. It contains no keys: each is read from its file at
-//! run time and inserted at its placeholder. A mirror's login is read from the cluster file.
+//! run time and inserted at its placeholder. A mirror's login and the command in `after` are read
+//! from the cluster file.
 
 mod preflight;
 #[cfg(test)]
@@ -55,6 +56,7 @@ pub fn as_sh(
     Script::builder()
         .include(preamble(cluster, jump, basis, &names))
         .include(login_function(file, &nodes).unwrap_or_default())
+        .include(after_function(file, &nodes).unwrap_or_default())
         .include(step_functions(cluster, &nodes))
         .var("first", first.join(" "))
         .var("others", others.join(" "))
@@ -69,6 +71,14 @@ fn login_function(file: &Path, nodes: &[NodeContext<'_>]) -> Option<ScriptBuilde
     let (_, address) = mirror.public.split_once("://")?;
     let variables = Script::builder().var("cluster_file", file.display()).var("mirror", address);
     Some(variables.include(include_str!("shell_script/mirror_login.sh")))
+}
+
+/// Defines the shell function `after_command`, if the schedule has such a command.
+fn after_function(file: &Path, nodes: &[NodeContext<'_>]) -> Option<ScriptBuilder> {
+    let command = nodes.first()?.files.etcd.backup.as_ref()?.after.as_ref()?;
+    let variables =
+        Script::builder().var("cluster_file", file.display()).var("after_sha256", command.digest());
+    Some(variables.include(include_str!("shell_script/after_command.sh")))
 }
 
 /// Defines one shell function for each step, which prints that step's script for a node.
@@ -181,7 +191,11 @@ fn print_task(task: &Task) -> String {
         && let Some((head, tail)) = change.split_at_placeholder()
     {
         let path = quote(&file.path.to_string_lossy()).into_owned();
-        let key = format!("key {path} {} || return 1\n", file.bytes);
+        let key = if task.id.name == task_name::BACKUP_SCHEDULE {
+            "after_command | base64\n".to_owned()
+        } else {
+            format!("key {path} {} || return 1\n", file.bytes)
+        };
         commands += &print_text(&(pending + head));
         commands += &key;
         pending = String::from(tail);

@@ -46,6 +46,12 @@ pub const BACKUP_SCRIPT: &str = "/usr/local/sbin/quorate-backup";
 /// Takes the place of [`BACKUP_SCRIPT`] if `/usr/local` is read-only.
 pub const FALLBACK_BACKUP_SCRIPT: &str = "/var/lib/quorate-node/backup.sh";
 
+/// The command in `after`. It may contain a password, so it is in no script, and only root can read it.
+pub const BACKUP_AFTER: &str = "/etc/quorate-backup.after";
+
+/// The user's variables for the command in `after`, such as passwords. quorate never writes it.
+pub const BACKUP_ENVIRONMENT: &str = "/etc/quorate-backup.env";
+
 /// The backup timer's state and its last backup. Any user can read it, so that monitoring needs no root.
 pub const BACKUP_SUMMARY: &str = "/var/lib/quorate-backup-summary";
 

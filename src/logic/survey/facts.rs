@@ -325,6 +325,7 @@ impl Facts {
         let mut packages = Vec::new();
         let mut log = Vec::new();
         let mut schedule = Vec::new();
+        let mut after = Vec::new();
         let mut prunable = None;
         for line in output.lines().skip(1) {
             let (key, rest) = line.split_once(' ').unwrap_or((line, ""));
@@ -345,6 +346,7 @@ impl Facts {
                     prunable = count.parse().ok();
                     schedule.extend(decode_block(part).unwrap_or_default());
                 }
+                ("schedule-after", [part]) => after.extend(decode_block(part).unwrap_or_default()),
                 _ => facts.parse_line(key, rest, &fields),
             }
         }
@@ -357,8 +359,9 @@ impl Facts {
             facts.package = server;
         }
         facts.installed = facts.upstream.or(facts.package);
-        facts.backup_schedule = prunable
-            .and_then(|count| InstalledSchedule::parse(&String::from_utf8_lossy(&schedule), count));
+        let [header, after] = [&schedule, &after].map(|bytes| String::from_utf8_lossy(bytes));
+        facts.backup_schedule =
+            prunable.and_then(|count| InstalledSchedule::parse(&header, &after, count));
         facts.process = Process::parse(output);
         facts.firewall = Firewall::parse(output);
         facts.never_written = !log.is_empty() && wal::has_client_writes(&log) == Some(false);

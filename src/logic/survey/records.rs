@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, fmt};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    cluster::{ClusterId, Digest, MemberId, Token},
+    cluster::{ClusterId, Digest, MemberId, Token, backup::AfterCommand},
     logic::script::{
         Script,
         layout::{EXAM_DIR, STATE_DIR},
@@ -124,28 +124,36 @@ impl TimerState {
     }
 }
 
+/// What the timer appends to a command in `after` that does not name the backup.
+pub(crate) const COPY_ARGUMENT: &str = " \"$backup_copy\"";
+
 /// The backup policy in the timer's script on a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InstalledSchedule {
     pub schedule: String,
     pub keep: u32,
     pub dir: String,
-    /// The command as it runs, with any argument that quorate has appended.
-    pub after: Option<String>,
+    pub after: Option<AfterCommand>,
     /// How many of the existing backups retention may delete. The next backup leaves `keep - 1`.
     pub prunable: u32,
 }
 
 impl InstalledSchedule {
-    /// Parses the assignments with which every version of the script begins.
-    pub fn parse(header: &str, prunable: u32) -> Option<Self> {
+    /// Parses the assignments with which every version of the script begins. `after_file` is the
+    /// content of the file with the command. Up to 0.9.0, the script itself has the command.
+    pub fn parse(header: &str, after_file: &str, prunable: u32) -> Option<Self> {
         let words = shlex::split(header)?;
         let value = |name| words.iter().find_map(|word| word.strip_prefix(name));
+        let after = match value("after=") {
+            Some(":") => "",
+            Some(command) => command.strip_suffix(COPY_ARGUMENT).unwrap_or(command),
+            None => after_file,
+        };
         Some(Self {
             schedule: value("schedule=")?.to_owned(),
             keep: value("keep=")?.parse().ok()?,
             dir: value("prefix=")?.rsplit_once('/')?.0.to_owned(),
-            after: Some(value("after=")?.to_owned()).filter(|command| command != ":"),
+            after: AfterCommand::new(after),
             prunable,
         })
     }
@@ -169,10 +177,10 @@ mod tests {
                 schedule: "Mon 03:30".to_owned(),
                 keep: 30,
                 dir: "/srv/etcd".to_owned(),
-                after: after.map(str::to_owned),
+                after: after.and_then(AfterCommand::new),
                 prunable: 12,
             };
-            assert_eq!(InstalledSchedule::parse(&header, 12), Some(expected));
+            assert_eq!(InstalledSchedule::parse(&header, "", 12), Some(expected));
         }
     }
 }

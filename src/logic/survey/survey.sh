@@ -264,6 +264,7 @@ if [ -r "$backup_script" ]; then
     [ -e "$f" ] && { [ ! -e "$backup_ledger" ] || grep -qF " $f" "$backup_ledger"; } && prunable=$((prunable + 1))
   done
   printf '%s\n' "$header" | base64 -w 3000 | sed "s/^/schedule $prunable /"
+  [ ! -r "$backup_after" ] || base64 -w 3000 "$backup_after" | sed 's/^/schedule-after /'
 fi
 # The start may have timed out during this survey.
 [ "$main" = 0 ] || [ -e "/proc/$main/exe" ] || await_restart

@@ -31,7 +31,7 @@ use crate::{
         reconcile::folder_age::{FolderVersion, LastRun},
         script::{LocalFile, Script},
         spec::{ExtraName, Spec},
-        steps::{ClientFiles, NodeFiles, RootUserFiles},
+        steps::{ClientFiles, NodeFiles, RootUserFiles, backup::schedule},
         survey::records::FileVersion,
     },
     pki::{client::Client, extra_names, files, pem::normalize, root_user, trust},
@@ -420,8 +420,11 @@ impl Vault {
         }
 
         let peer_files = self.peer_files.lock().unwrap_or_else(PoisonError::into_inner);
-        let content = script.inline_file.as_ref().and_then(|file| {
-            self.keys.get(&file.path).or_else(|| peer_files.get(file.digest.as_str()))
+        let after = self.spec.etcd.backup.as_ref().and_then(|policy| policy.after.as_ref());
+        let after = after.map(|command| (schedule::after_file(command), command.encoded()));
+        let content = script.inline_file.as_ref().and_then(|file| match &after {
+            Some((after, command)) if after == file => Some(command),
+            _ => self.keys.get(&file.path).or_else(|| peer_files.get(file.digest.as_str())),
         });
         match (script.split_at_placeholder(), content) {
             (Some((before, after)), Some(content)) => {

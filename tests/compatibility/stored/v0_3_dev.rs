@@ -152,7 +152,10 @@ fn the_cluster_file_keeps_its_backup_schedule_and_the_ids_of_its_saved_plan() {
     let backup = etcd.backup.unwrap();
     assert_eq!((backup.schedule.as_str(), backup.keep), ("03:30", 14));
     assert_eq!(backup.dir, "/var/backups/etcd");
-    assert_eq!(backup.after.as_deref(), Some(r#"cp "$1" /srv/"#));
+    assert_eq!(
+        backup.after.as_ref().map(quorate::cluster::backup::AfterCommand::reveal),
+        Some(r#"cp "$1" /srv/"#)
+    );
 
     let plan = run_on_sample("plan", "scheduled/cluster.toml", &[]);
     let saved = text(&sample("scheduled/plan-7e89-106e.txt"));

@@ -166,7 +166,7 @@ pub(crate) fn promise_15_the_plan_counts_the_backups_that_an_edit_deletes(lab: &
     let mut cluster = Scenario::prepared(lab);
     cluster.backup = Some("schedule = 'yearly'\nkeep = 30\nafter = 'ls -l'".to_owned());
     let plan = cluster.run(&["plan", "--live"]);
-    plan.assert_prints("scheduled backups none → yearly").assert_prints("`after` runs `ls -l");
+    plan.assert_prints("scheduled backups none → yearly").assert_prints("`after` runs the command");
     assert!(!plan.output().contains("package"), "{}", plan.output());
     cluster.run(&["up"]).assert_exit(0);
     // A backup's name has the time in seconds.

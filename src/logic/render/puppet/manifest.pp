@@ -4,6 +4,7 @@
 # This manifest contains no private keys. First copy these files, with mode 0600:
 @COPIES@
 @MIRROR_LOGIN@
+@AFTER@
 #
 # Then run `puppet apply` with it on every machine, in any order. It never replaces a file's
 # content and never restarts etcd. For later changes, use `quorate up`.

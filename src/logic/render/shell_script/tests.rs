@@ -354,3 +354,31 @@ fn uploads_are_sent_with_the_script() {
     assert!(String::from_utf8_lossy(&out.stdout).ends_with("changed\n"), "{out:?}");
     assert_eq!(std::fs::read(to).unwrap(), bytes);
 }
+
+#[test]
+fn the_command_in_after_is_read_from_any_kind_of_toml_string() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let read = |text: &str, command: &str| {
+        std::fs::write(&file, text).unwrap();
+        let script = Script::builder()
+            .var("cluster_file", file.path().display())
+            .var("after_sha256", Digest::of(command.as_bytes()))
+            .include(include_str!("after_command.sh"))
+            .line("after_command");
+        let shell =
+            crate::logic::script::node_shell().args(["-uc", &String::from(script)]).output();
+        String::from_utf8(shell.unwrap().stdout).unwrap()
+    };
+
+    for text in [
+        "# after = 'old'\n[backup]\nafter = 'cp \"$1\" \\ # ü' # note\n",
+        "backup = { keep = 2, \"after\"=\"a \\\"b\\\" \\\\ \\n'c'\" }\n",
+        "backup.after = '''\r\n  a\r\n  'b''''\r\n",
+        "[backup]\nafter = \"\"\"\na \\\n   \"b\"\"\"\"\nkeep = 2\n",
+    ] {
+        let parsed: toml_edit::DocumentMut = text.parse().unwrap();
+        let command = parsed["backup"]["after"].as_str().unwrap().trim().replace("\r\n", "\n");
+        assert_eq!(read(text, &command), command, "{text}");
+    }
+    assert_eq!(read("[backup]\nafter = 'new'\n", "old"), "", "an edited command is refused");
+}

@@ -6,5 +6,9 @@ if [ "$(cat "$@" 2>/dev/null | sha256sum)" != "$sha256  -" ]; then
   echo "the timer's script is older than this quorate or the cluster file ($policy)"
   exit 1
 fi
+if [ "$(printf %s "$(cat "$after_file" 2>/dev/null)" | sha256sum)" != "$after_sha256  -" ]; then
+  echo "$after_file does not have the command in 'after'"
+  exit 1
+fi
 [ "$(systemctl show quorate-backup.timer -p ActiveState,UnitFileState,NeedDaemonReload |
   grep -cE '=(active|enabled|no)$')" = 3 ] || { echo 'the backup timer should be running'; exit 1; }

@@ -2,14 +2,18 @@
 
 use super::{save, shell};
 use crate::{
-    cluster::{Digest, backup::BackupPolicy},
+    cluster::{
+        Digest,
+        backup::{AfterCommand, BackupPolicy},
+    },
     event::Step,
-    logic::survey::records::InstalledSchedule,
+    logic::survey::records::{COPY_ARGUMENT, InstalledSchedule},
     logic::{
         script::{
-            Script, Task,
+            LocalFile, Script, ScriptBuilder, Task, here_doc,
             layout::{
-                BACKUP_LEDGER, BACKUP_SCRIPT, BACKUP_SUMMARY, FALLBACK_BACKUP_SCRIPT, STATE_DIR,
+                BACKUP_AFTER, BACKUP_ENVIRONMENT, BACKUP_LEDGER, BACKUP_SCRIPT, BACKUP_SUMMARY,
+                FALLBACK_BACKUP_SCRIPT, STATE_DIR,
             },
             quote, task_name,
         },
@@ -20,7 +24,6 @@ use crate::{
     },
 };
 
-const COPY_ARGUMENT: &str = " \"$backup_copy\"";
 const SERVICE: &str = "/etc/systemd/system/quorate-backup.service";
 pub(crate) const TIMER: &str = "/etc/systemd/system/quorate-backup.timer";
 
@@ -36,12 +39,49 @@ pub fn read_state() -> Script {
 /// Installs the timer, or removes one that the cluster file no longer has.
 pub fn task(node: &NodeContext<'_>) -> Option<Task> {
     match &node.inputs.etcd.backup {
-        Some(policy) => Some(install(node, policy)),
+        Some(policy) => Some(install(node, policy, Delivery::Inline)),
         None => node.facts.backup_timer.is_some().then(|| remove(Step::Configure)),
     }
 }
 
-fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
+/// How the command in `after` gets onto the node.
+#[derive(Clone, Copy)]
+pub(crate) enum Delivery {
+    /// It replaces a placeholder when the script is sent.
+    Inline,
+    /// The user has written it to [`BACKUP_AFTER`].
+    ByUser,
+}
+
+/// The file that stands for the command in `after`, in the script that installs it.
+pub(crate) fn after_file(command: &AfterCommand) -> LocalFile {
+    LocalFile {
+        path: BACKUP_AFTER.into(),
+        name: "after".to_owned(),
+        bytes: command.reveal().len(),
+        digest: command.digest(),
+    }
+}
+
+/// The commands that make [`BACKUP_AFTER`] match the policy.
+fn install_after(node: &NodeContext<'_>, policy: &BackupPolicy, how: Delivery) -> ScriptBuilder {
+    let script = Script::builder();
+    match (&policy.after, how) {
+        (None, _) => script.line(format!("rm -f {BACKUP_AFTER}")),
+        (Some(command), Delivery::Inline) => {
+            let content = here_doc(&format!("{}\n", after_file(command).placeholder()));
+            write_atomically(BACKUP_AFTER, "root:root", "0600", node.facts, |temp| {
+                script.line(format!("(umask 077 && base64 -d >{temp}) {content}"))
+            })
+        }
+        (Some(command), Delivery::ByUser) => script
+            .var("after_file", BACKUP_AFTER)
+            .var("after_sha256", command.digest())
+            .include(include_str!("require_after.sh")),
+    }
+}
+
+pub(crate) fn install(node: &NodeContext<'_>, policy: &BackupPolicy, how: Delivery) -> Task {
     let BackupPolicy { schedule, keep, dir, .. } = policy;
     let is_fallback = node.facts.obstacles.restrictions.has_read_only_local;
     let (path, unused) = if is_fallback {
@@ -59,6 +99,8 @@ fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
     let probe = Script::builder()
         .var("sha256", digest)
         .var("status_file", status_file())
+        .var("after_file", BACKUP_AFTER)
+        .var("after_sha256", policy.after.as_ref().map_or(Digest::of(b""), AfterCommand::digest))
         .var("policy", format!("{schedule}, keep {keep} in {dir}"))
         .args([path, SERVICE, TIMER])
         .include(include_str!("probe_schedule.sh"));
@@ -72,6 +114,7 @@ fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
         .var("ledger", BACKUP_LEDGER)
         .include(DURABLE)
         .include(include_str!("start_ledger.sh"))
+        .include(install_after(node, policy, how))
         .include(write(path, "0700", &script))
         .line(format!("{command} --reschedule"))
         .include(write(SERVICE, "0644", &service))
@@ -80,13 +123,17 @@ fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
         .line("flush /etc/systemd/system/timers.target.wants")
         .line("systemctl restart quorate-backup.timer")
         .line(format!("[ ! -w {unused} ] || rm {unused}"));
+    let mut change = change.build();
+    if let (Some(command), Delivery::Inline) = (&policy.after, how) {
+        change = change.with_inline_file(after_file(command));
+    }
 
     Task::new(
         Step::Configure,
         task_name::BACKUP_SCHEDULE,
         "Schedule backups",
         probe.build(),
-        change.build(),
+        change,
     )
     .with_caption(format!("systemctl enable --now {TIMER}"))
     .with_undo(remove(Step::Configure).change.text)
@@ -96,7 +143,8 @@ fn service_unit(policy: &BackupPolicy, command: &str) -> String {
     let dir = &policy.dir;
     format!(
         "[Unit]\nDescription=Back up etcd\nAfter=etcd.service\nRequiresMountsFor={dir}\n\n\
-         [Service]\nType=oneshot\nUser=root\nExecStart={command}\nTimeoutStartSec=6h\nNice=10\nIOSchedulingPriority=7\n"
+         [Service]\nType=oneshot\nUser=root\nEnvironmentFile=-{BACKUP_ENVIRONMENT}\n\
+         ExecStart={command}\nTimeoutStartSec=6h\nNice=10\nIOSchedulingPriority=7\n"
     )
 }
 
@@ -109,37 +157,30 @@ fn timer_unit(schedule: &str) -> String {
 
 /// [`crate::logic::survey::records::InstalledSchedule`] parses the variables at the top.
 fn script(node: &NodeContext<'_>, policy: &BackupPolicy) -> String {
+    // A command that does not name the backup gets a disposable copy as its last argument.
+    // `cp -t DIR` needs such an argument, and `tee -a LOG` would damage the original.
+    let gets_copy = policy.after.as_ref().is_some_and(|command| !command.names_backup());
     format!(
         "#!/bin/sh\n# Backs up this node's etcd. quorate writes this file from [backup] in the cluster file.\n\
          umask 077\nexport LC_ALL=C\n\
-         schedule='{}' keep={} status_file={}\nprefix={}\nfile={}\nafter={}\n\
-         ledger={BACKUP_LEDGER} summary={BACKUP_SUMMARY} gets_copy={}\n{}\n{}",
+         schedule='{}' keep={} status_file={}\nprefix={}\nfile={}\n\
+         after_file={} environment={BACKUP_ENVIRONMENT}\n\
+         ledger={BACKUP_LEDGER} summary={BACKUP_SUMMARY} copy_argument={}\n{}\n{}",
         policy.schedule,
         policy.keep,
         status_file(),
         save::prefix(node),
         save::path(node, "scheduled"),
-        quote(after_command(policy).as_deref().unwrap_or(":")),
-        if after_command(policy) == policy.after { "''" } else { "yes" },
+        quote(if policy.after.is_some() { BACKUP_AFTER } else { "" }),
+        quote(if gets_copy { COPY_ARGUMENT } else { "" }),
         shell::for_timer(node),
         include_str!("scheduled.sh"),
     )
 }
 
-/// The policy's `after` command as the timer runs it. If it does not refer to the backup as `$1` or
-/// `$@`, a disposable copy is appended as its last argument. `cp -t DIR` needs such an argument,
-/// and `tee -a LOG` would damage the original.
-pub fn after_command(policy: &BackupPolicy) -> Option<String> {
-    let command = policy.after.as_ref()?;
-    let names_backup = ["$1", "${1", "$@"].iter().any(|word| command.contains(word));
-    Some(if names_backup { command.clone() } else { format!("{command}{COPY_ARGUMENT}") })
-}
-
 /// The policy from which a node has got its timer.
 pub fn policy_of(installed: &InstalledSchedule) -> BackupPolicy {
     let InstalledSchedule { schedule, keep, dir, after, .. } = installed.clone();
-    let after =
-        after.map(|command| command.strip_suffix(COPY_ARGUMENT).unwrap_or(&command).to_owned());
     BackupPolicy { schedule, keep, dir, after }
 }
 
@@ -149,7 +190,15 @@ pub fn remove(step: Step) -> Task {
     let probe =
         format!("[ ! -e {status} ] || {{ echo 'scheduled backups should stop'; exit 1; }}\n");
     let change = Script::builder()
-        .args([BACKUP_SCRIPT, FALLBACK_BACKUP_SCRIPT, SERVICE, TIMER, BACKUP_SUMMARY, &status])
+        .args([
+            BACKUP_SCRIPT,
+            FALLBACK_BACKUP_SCRIPT,
+            BACKUP_AFTER,
+            SERVICE,
+            TIMER,
+            BACKUP_SUMMARY,
+            &status,
+        ])
         .include(include_str!("remove_schedule.sh"));
     Task::new(
         step,

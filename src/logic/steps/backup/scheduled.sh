@@ -51,7 +51,9 @@ prune() {
 
 # Sets $problem if the command fails. Its output may contain credentials, so it goes only to the journal.
 run_after() {
-  if [ -n "$gets_copy" ]; then
+  # Some shells quote the line with a syntax error.
+  sh -n "$after_file" 2>/dev/null || { problem="the command in 'after' is missing, or has a syntax error"; return; }
+  if [ -n "$copy_argument" ]; then
     copies=${file%/*}/.copy-$(uname -n)
     backup_copy=$copies/${file##*/}
     rm -rf "$copies"
@@ -62,8 +64,11 @@ run_after() {
     fi
     export backup_copy
   fi
-  sh -ec "$after" after "$file" || problem="the command in 'after' exited with status $?"
-  [ -z "$gets_copy" ] || rm -rf "$copies"
+  # Any user can read a command line, so the inner shell reads the command itself.
+  # shellcheck disable=SC2016 # the inner shell expands them
+  after_file=$after_file copy_argument=$copy_argument sh -ec 'eval "$(cat "$after_file")$copy_argument"' after "$file" ||
+    problem="the command in 'after' exited with status $?"
+  [ -z "$copy_argument" ] || rm -rf "$copies"
 }
 
 # record RESULT: `quorate status` reads this line.
@@ -86,6 +91,9 @@ publish() {
   } >"$summary.new" && chmod 0644 "$summary.new" && put_in_place "$summary.new" "$summary"
 }
 
+# An editor creates this file for everyone to read.
+[ ! -e "$environment" ] || chmod go= "$environment"
+
 if [ "${1:-}" = --reschedule ]; then
   record "$(cut -d ' ' -f 2- "$status_file" 2>/dev/null || echo pending)"
   exit
@@ -97,7 +105,7 @@ if ! log=$(back_up 2>&1); then
 fi
 echo "$log"
 problem=
-run_after
+[ -z "$after_file" ] || run_after
 if [ ! -e "$file" ]; then
   problem="the backup is gone after the command in 'after'"
 elif ! is_intact "$file"; then

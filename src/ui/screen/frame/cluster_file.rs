@@ -3,7 +3,7 @@
 use ratatui::text::{Line, Span};
 
 use crate::{
-    cluster::url_login,
+    cluster::{backup::hide_after, url_login},
     ui::screen::kit::{Panel, RowWriter, Theme, text},
 };
 
@@ -47,7 +47,7 @@ struct NumberedRow {
 
 fn numbered_rows(file: &str, width: usize) -> Vec<NumberedRow> {
     let mut rows = Vec::new();
-    for (line_number, line) in (1..).zip(file.lines()) {
+    for (line_number, line) in (1..).zip(hide_after(file).lines()) {
         let is_comment = line.starts_with('#');
         let line = url_login::hide_typed(line);
         for (index, text) in text::wrap_code(&line, width).into_iter().enumerate() {

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     app::edits::EditJob,
-    cluster::url_login,
+    cluster::{backup::hide_after, url_login},
     ui::screen::{
         cluster::{Live, edits::EditKind},
         frame::{Context, FormView},
@@ -132,7 +132,8 @@ fn diff_lines(
         return vec!["None: the file already says so.".into()];
     }
 
-    let diff = TextDiff::from_lines(before, after);
+    let [before, after] = [before, after].map(hide_after);
+    let diff = TextDiff::from_lines(&before, &after);
     let mut lines = Vec::new();
     for change in diff.grouped_ops(margin).iter().flatten().flat_map(|op| diff.iter_changes(op)) {
         let (sign, style) = match change.tag() {
