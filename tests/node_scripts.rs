@@ -26,7 +26,7 @@ use quorate::{
         steps::{
             Assignment, NodeContext, NodeFiles, NodeInputs, Operation, RootUserFiles, SurveyedNode,
             backup::{
-                restore, save, schedule,
+                compare, restore, save, schedule,
                 snapshot::{Snapshot, SnapshotContent},
                 status::Scope,
             },
@@ -287,7 +287,10 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
         "backup",
         [save::stream(cluster, etcd, facts), save::list(cluster, etcd, member, Scope::All)],
     );
-    scripts.add("backup", [save::read_revision(cluster, etcd, facts)]);
+    scripts.add(
+        "backup",
+        [save::read_revision(cluster, etcd, facts), compare::script(cluster, facts)],
+    );
     scripts.add("rehearsal", restore::rehearsal(cluster, facts, &snapshot(), 1));
 }
 

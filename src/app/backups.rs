@@ -41,7 +41,9 @@ fn advice(error: &BackupError, cluster: &str) -> String {
         BackupError::RootUserExpired(node) => {
             format!(". {}", expired_root_user(node, cluster).remedy)
         }
-        BackupError::NoData => format!("; `quorate check {cluster}` shows why"),
+        BackupError::NoData | BackupError::Outvoted(_) => {
+            format!("; `quorate check {cluster}` shows why")
+        }
         _ if error.is_connection_lost() || error.is_unreachable() => {
             format!(". Once you can log in to the nodes again, run: quorate backup {cluster}")
         }
@@ -57,6 +59,14 @@ fn expired_root_user(node: &MemberName, cluster: &str) -> Finding {
 /// Reasons not to rely on a new backup, or on the next one.
 pub(crate) fn warnings(loaded: &LoadedCluster, backup: &Backup) -> Vec<String> {
     let mut warnings: Vec<_> = backup.warnings().map(str::to_owned).collect();
+    warnings.extend(backup.outvoted.iter().map(|node| {
+        format!(
+            "The data of {node} differs from a majority's, so the backup is from {}. For the repair, \
+             run: quorate check {}",
+            backup.metadata.node,
+            loaded.argument()
+        )
+    }));
     if backup.is_root_user_expired {
         let finding = expired_root_user(&backup.metadata.node, &loaded.argument());
         warnings.push(format!("{} {}", finding.says, finding.remedy));

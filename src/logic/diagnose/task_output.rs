@@ -5,16 +5,17 @@ use crate::{
     logic::{
         findings::{Diagnosis, Key, found, journal::message, values},
         steps::{
-            backup::{restore, save},
+            backup::{compare, restore, save},
             defragment,
         },
     },
 };
 
 /// Maps the prefix of a failed script's last line to its finding.
-fn failure_prefixes<V>() -> [(&'static str, Key<V>); 9] {
+fn failure_prefixes<V>() -> [(&'static str, Key<V>); 10] {
     [
         (save::FAILURE, Key::BACKUP_FAILED),
+        (compare::FAILURE, Key::BACKUP_FAILED_DATA_DIFFERS),
         (restore::FAILURE, Key::NOT_RESTORED),
         (defragment::FAILURE, Key::NOT_DEFRAGMENTED),
         ("not moved to TLS: ", Key::TLS_MOVE_FAILED),

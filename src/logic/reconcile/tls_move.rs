@@ -15,7 +15,7 @@ use crate::{
         script::{Relay, Script, ScriptBuilder, Task, layout::STATE_DIR, task_name},
         steps::{
             Assignment, NodeContext,
-            backup::{save, shell},
+            backup::{compare, save, shell},
             start::restart_guard,
             switch::file_functions,
         },
@@ -41,7 +41,9 @@ fn last_data_link() -> String {
 pub(super) fn back_up(node: &NodeContext<'_>) -> Task {
     let change = Script::builder()
         .include(shell::for_process(node.cluster, node.facts, save::FAILURE))
+        .include(compare::for_process(node.facts))
         .line("lock_database")
+        .include(compare::before_change())
         .line(format!("file={}", save::path(node, "before-tls")))
         .line(format!(r#"keep_backup save_snapshot "$file" && ln -sfn "$file" {}"#, backup_link()));
     let change = change.build().with_timeout(timeout(node));

@@ -1,5 +1,6 @@
 //! The nodes' part in backups, restores and defragmentation.
 
+pub mod compare;
 pub mod logins;
 pub mod record;
 pub mod restore;

@@ -34,6 +34,8 @@ pub enum BackupError {
     RootUserExpired(MemberName),
     #[error(transparent)]
     Login(LoginError),
+    #[error("the data of {0} differs from a majority's, and no other member could be backed up")]
+    Outvoted(MemberName),
     #[error("no reachable node has readable data of this cluster")]
     NoData,
     #[error("no reachable node has an etcd that can read a snapshot from etcd {}.{}", .0.major, .0.minor)]

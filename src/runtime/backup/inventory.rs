@@ -17,6 +17,7 @@ use crate::{
     cluster::{ClusterId, ClusterName},
     logic::{
         steps::backup::{
+            compare::Agreement,
             save, schedule,
             snapshot::Alarm,
             status::{BackupEntry, BackupStatus, NodeSchedule, Scope},
@@ -121,6 +122,7 @@ impl LocalBackup {
         let damaged = self.is_damaged();
         let doubtful = damaged
             || metadata.quorum == Some(false)
+            || metadata.agreement.is_some_and(Agreement::is_contradicted)
             || metadata.content.alarms.contains(&Alarm::Corrupt);
         let earlier_cluster =
             matches!((metadata.cluster_id, current), (Some(saved), Some(now)) if saved != now);
@@ -130,6 +132,7 @@ impl LocalBackup {
             taken_unix: metadata.taken_unix,
             bytes: stat.len(),
             doubtful,
+            agreement: metadata.agreement,
             damaged,
             earlier_cluster,
         }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     base::input_file::{self, FileKind},
     cluster::{ClusterId, ClusterName, Digest, EtcdVersion, MemberName},
-    logic::steps::backup::snapshot::SnapshotContent,
+    logic::steps::backup::{compare::Agreement, snapshot::SnapshotContent},
 };
 
 pub(super) const FORMAT: u32 = 1;
@@ -23,6 +23,8 @@ pub struct Metadata {
     pub taken_unix: i64,
     /// Whether the member was known to be up to date.
     pub quorum: Option<bool>,
+    /// How the member's data compared with the other members' data.
+    pub agreement: Option<Agreement>,
     pub bytes: u64,
     /// The checksum at the end of the snapshot, which covers the rest of the file.
     pub sha256: Digest,

@@ -2,7 +2,7 @@
 
 use std::{
     cmp::Reverse,
-    collections::BTreeSet,
+    collections::{BTreeSet, VecDeque},
     path::{Path, PathBuf},
 };
 
@@ -25,6 +25,7 @@ use crate::{
             ExistingCluster,
             activity::Activity,
             backup::{
+                compare::{self, Agreement},
                 save,
                 snapshot::{Alarm, is_database_copy},
                 status::BackupEntry,
@@ -51,12 +52,20 @@ pub struct Backup {
     /// The member could not be asked for a snapshot, because `root-user.pem` on its node has expired.
     #[serde(skip)]
     pub is_root_user_expired: bool,
+    /// The members that were passed over, because their data differs from a majority's.
+    #[serde(skip)]
+    pub outvoted: Vec<MemberName>,
     /// Most members run without answering their node's etcdctl, so they may have a quorum.
     #[serde(skip)]
     has_silent_majority: bool,
 }
 
 impl Backup {
+    fn new(path: PathBuf, metadata: Metadata) -> Self {
+        let outvoted = Vec::new();
+        Self { path, metadata, is_root_user_expired: false, outvoted, has_silent_majority: false }
+    }
+
     /// Describes the verified file in one clause.
     pub fn summary(&self) -> String {
         let Metadata { node, content, .. } = &self.metadata;
@@ -79,18 +88,30 @@ impl Backup {
             None => None,
         };
 
+        let may_be_wrong = match self.metadata.agreement {
+            Some(Agreement::Unknown) => {
+                Some("This backup's data could not be compared with the other members' data.")
+            }
+            Some(Agreement::Disputed | Agreement::Outvoted) => Some(
+                "The members have different data, and none has a majority, so this backup may have \
+                 wrong values.",
+            ),
+            Some(Agreement::Agrees) | None => None,
+        };
         let alarms = self.metadata.content.alarms.iter().map(|alarm| match alarm {
             Alarm::NoSpace => "The database is full (NOSPACE). The backup is complete.",
             Alarm::Corrupt => "The alarm CORRUPT is set, so this backup may have wrong values.",
         });
         may_be_behind
             .into_iter()
+            .chain(may_be_wrong)
             .chain(alarms)
             .chain(self.metadata.lacks_v2_keys.then_some(v2::WARNING))
     }
 }
 
-/// Saves a snapshot of an up-to-date follower in `dir`. Without a quorum, takes the newest data.
+/// Saves a snapshot of an up-to-date follower in `dir`, if possible one whose data a majority
+/// shares. Without a quorum, takes the newest data.
 ///
 /// # Errors
 /// If no member delivers a valid snapshot, or it cannot be stored.
@@ -104,40 +125,77 @@ fn take_once(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup
     let has_silent_majority = silent.count() >= nodes.cluster.quorum();
 
     let mut first_error = None;
-    for SurveyedLogin { member, mut node, facts } in sources {
+    let mut outvoted = Vec::new();
+    let mut queue: VecDeque<_> = sources.into_iter().map(|login| (login, None)).collect();
+    while let Some((mut login, agreement)) = queue.pop_front() {
+        let agreement = match agreement.map_or_else(|| compare(nodes, &mut login), Ok) {
+            Ok(Agreement::Outvoted) => {
+                outvoted.push(login.member.name.clone());
+                continue;
+            }
+            // A member that no majority has confirmed waits until the others have been tried.
+            Ok(result) if result != Agreement::Agrees && agreement.is_none() => {
+                queue.push_back((login, Some(result)));
+                continue;
+            }
+            Ok(result) => result,
+            Err(error) => {
+                remember(&mut first_error, error);
+                continue;
+            }
+        };
+
+        let SurveyedLogin { member, mut node, facts } = login;
         let running = facts.running();
         let Some(expected) = running.map(|etcd| etcd.db_bytes).or(facts.db_bytes) else { continue };
         let taken_unix = jiff::Timestamp::now().as_second();
         let script = save::stream(&nodes.cluster, &nodes.etcd, &facts);
-        let mut result = download(&mut node, &script, dir, expected, progress);
+        let result = download(&mut node, &script, dir, expected, progress);
         // The survey tries a new login, and asks again if etcd rejects the password.
-        while matches!(result, Err(BackupError::Denied(_)))
+        if matches!(result, Err(BackupError::Denied(_)))
             && node.host().next_etcd_login(Denial::Blocking).is_ok()
         {
             nodes.survey(member, &mut node)?;
-            result = download(&mut node, &script, dir, expected, progress);
+            // The comparison needs that login too.
+            queue.push_front((SurveyedLogin { member, node, facts }, None));
+            continue;
         }
 
         let is_root_user_expired =
             is_silent(&facts) && has_expired_root_user(&mut node, &facts, taken_unix);
         match result {
             Ok(file) => {
-                let source = Some((&facts, &*nodes.etcd));
+                let source = Source::Member { facts: &facts, etcd: &nodes.etcd, agreement };
                 let backup = keep(file, &nodes.cluster.name, &member.name, taken_unix, source)?;
-                return Ok(Backup { is_root_user_expired, has_silent_majority, ..backup });
+                return Ok(Backup {
+                    is_root_user_expired,
+                    outvoted,
+                    has_silent_majority,
+                    ..backup
+                });
             }
             Err(BackupError::Node(_)) if is_root_user_expired => {
                 first_error.get_or_insert(BackupError::RootUserExpired(member.name.clone()));
             }
-            // A retry can help this member, whatever the others have failed at.
-            Err(error) if error.is_connection_lost() => {
-                first_error = first_error.filter(BackupError::is_connection_lost).or(Some(error));
-            }
             // Another member may have the disk space or the rights.
-            Err(error) => drop(first_error.get_or_insert(error)),
+            Err(error) => remember(&mut first_error, error),
         }
     }
-    Err(first_error.unwrap_or(BackupError::NoData))
+    let outvoted = outvoted.pop().map(BackupError::Outvoted);
+    Err(first_error.or(outvoted).unwrap_or(BackupError::NoData))
+}
+
+/// Keeps the first error, but prefers one that a retry can help.
+fn remember(first: &mut Option<BackupError>, error: BackupError) {
+    first.take_if(|first| error.is_connection_lost() && !first.is_connection_lost());
+    first.get_or_insert(error);
+}
+
+fn compare(nodes: &Nodes, login: &mut SurveyedLogin<'_>) -> Result<Agreement, BackupError> {
+    if !has_quorum(&login.facts) {
+        return Ok(Agreement::Unknown);
+    }
+    Ok(Agreement::parse(&login.node.run(&compare::script(&nodes.cluster, &login.facts))?))
 }
 
 /// Copies a backup from a node into `dir`.
@@ -166,10 +224,10 @@ pub(super) fn fetch_from(
     progress: Progress<'_>,
 ) -> Result<Backup, BackupError> {
     let name = &node.name().clone();
-    let entry = BackupEntry::parse(name, &node.run(&save::describe_file(path))?);
+    let entry = BackupEntry::parse_list(name, &node.run(&save::describe_file(path))?).pop();
     let entry = entry.ok_or_else(|| BackupError::node(name, &format!("{path} cannot be read")))?;
     let file = download(node, &save::stream_file(path), dir, entry.bytes, progress)?;
-    keep(file, cluster, name, entry.taken_unix, None)
+    keep(file, cluster, name, entry.taken_unix, Source::File(&entry))
 }
 
 /// The members with the newest data, followers first.
@@ -269,16 +327,37 @@ fn download(
     Ok(file)
 }
 
+/// Where a downloaded snapshot is from.
+#[derive(Clone, Copy)]
+enum Source<'a> {
+    Member {
+        facts: &'a Facts,
+        etcd: &'a Etcd,
+        agreement: Agreement,
+    },
+    /// A backup that a node has saved. Its copy is no better than the original.
+    File(&'a BackupEntry),
+}
+
 fn keep(
     file: PartialFile,
     cluster: &ClusterName,
     node: &MemberName,
     taken_unix: i64,
-    source: Option<(&Facts, &Etcd)>,
+    source: Source<'_>,
 ) -> Result<Backup, BackupError> {
-    let facts = source.map(|(facts, _)| facts);
     let bytes = file.bytes;
     let is_copy = is_database_copy(file.bytes);
+    let (facts, quorum, agreement) = match source {
+        Source::Member { facts, agreement, .. } => {
+            (Some(facts), Some(has_quorum(facts)), Some(agreement))
+        }
+        Source::File(entry) => {
+            let is_stale =
+                entry.doubtful && !entry.agreement.is_some_and(Agreement::is_contradicted);
+            (None, (is_copy || is_stale).then_some(false), entry.agreement)
+        }
+    };
 
     let (path, metadata) = file.keep(|sha256, content| {
         if is_copy && facts.is_some() {
@@ -291,13 +370,14 @@ fn keep(
             node: node.clone(),
             etcd_version: facts.and_then(|f| f.running().map_or(f.installed, |etcd| etcd.version)),
             taken_unix,
-            quorum: facts.map(has_quorum).or(is_copy.then_some(false)),
+            quorum,
+            agreement,
             bytes,
             sha256,
-            lacks_v2_keys: source.is_some_and(|(facts, etcd)| V2Api::of(facts, etcd).is_on()),
+            lacks_v2_keys: matches!(source, Source::Member { facts, etcd, .. } if V2Api::of(facts, etcd).is_on()),
             verified_ctime_ns: None,
             content,
         })
     })?;
-    Ok(Backup { path, metadata, is_root_user_expired: false, has_silent_majority: false })
+    Ok(Backup::new(path, metadata))
 }

@@ -9,3 +9,31 @@ use_own_disk() {
 
 # leave_free MB: resizes that file system, because filling it would take real memory.
 leave_free() { mount -o "remount,size=$(($(df -Pm /var/lib/etcd | awk 'END { print $3 }') + $1))m" /var/lib/etcd; }
+
+# corrupt OLD NEW: changes a value in the running member's database, as a faulty disk would. Both have the same length.
+corrupt() {
+  offsets=$(grep -aboF "$1" /var/lib/etcd/member/snap/db | cut -d : -f 1 | grep .)
+  for offset in $offsets; do
+    printf %s "$2" | dd of=/var/lib/etcd/member/snap/db bs=1 seek="$offset" conv=notrunc status=none
+  done
+}
+
+is_stored() { grep -qaF "$1" /var/lib/etcd/member/snap/db; }
+
+# Runs the timer's service in a new second, since the time is the backup's name.
+back_up() {
+  now=$(date +%s)
+  while [ "$(date +%s)" = "$now" ]; do sleep 0.1; done
+  systemctl reset-failed
+  systemctl start quorate-backup
+}
+
+# Keeps writing, deleting and compacting, in a unit of its own.
+start_churn() {
+  systemd-run -q -u churn -E ETCDCTL_API=3 sh -lc 'while :; do
+    for n in 1 2 3 4; do etcdctl put "churn/$n" "$(date +%N)"; done
+    etcdctl compact "$(etcdctl del churn/1 -w fields | sed -n "s/^\"Revision\" : //p")"
+  done'
+}
+
+compactions() { journalctl -u churn | grep -c 'compacted revision'; }

@@ -1,4 +1,4 @@
-# Prints each backup, newest first: modification time, size and path. A line with a remark may follow.
+# Prints each backup, newest first: modification time, size and path. Lines with remarks may follow.
 stat -c '%Y %s %n' "$dir/$stem"*.db "$default_dir/$stem"*.db 2>/dev/null | sort -ru | while read -r time bytes path; do
   intact=yes
   is_intact "$path" || intact=
@@ -7,5 +7,7 @@ stat -c '%Y %s %n' "$dir/$stem"*.db "$default_dir/$stem"*.db 2>/dev/null | sort 
   echo "$time $bytes $path"
   case $path in */"$own"*_scheduled.db) [ ! -e "$ledger" ] || grep -qF " $path" "$ledger" || echo earlier ;; esac
   [ -n "$intact" ] || echo damaged
+  [ ! -e "$path.note" ] || sed 's/^/note /' "$path.note"
+  ! is_doubted "$path" || continue
   case $path in *_before-recover.db) ;; *) [ -z "$intact" ] || [ -n "$lists_all" ] || break ;; esac
 done

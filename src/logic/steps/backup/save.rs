@@ -1,6 +1,6 @@
 //! Scripts that save a snapshot, and that list and read the backups on a node.
 
-use super::{shell, status::Scope};
+use super::{compare, shell, status::Scope};
 use crate::{
     cluster::{Cluster, Etcd, Member, backup::DEFAULT_DIR},
     event::Step,
@@ -39,7 +39,9 @@ pub fn before_upgrade(node: &NodeContext<'_>) -> Task {
     );
     let change = Script::builder()
         .include(shell::for_member(node, FAILURE))
+        .include(shell::compare_for_member(node))
         .line("lock_database")
+        .include(compare::before_change())
         .line(format!("file={}", path(node, "before-upgrade")))
         .line(r#"keep_backup save_snapshot "$file""#)
         .line(r#"touch "$file""#);
@@ -105,7 +107,7 @@ pub fn list(cluster: &Cluster, etcd: &Etcd, member: &Member, scope: Scope) -> Sc
 
 /// Prints one file in the format of [`list`].
 pub fn describe_file(path: &str) -> Script {
-    Script::new(format!("stat -L -c '%Y %s %n' -- {}\n", quote(path)))
+    Script::builder().var("path", path).include(include_str!("describe_file.sh")).build()
 }
 
 /// Like [`read_file`], for a download.

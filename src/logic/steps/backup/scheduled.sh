@@ -1,15 +1,23 @@
 back_up() {
   lock_database
   # A stale or corrupt snapshot must not push out a good one. Listing alarms needs a quorum.
-  attempts=0
+  attempts=0 note=
   until alarms=$(own_ctl alarm list 2>&1); do
+    case $alarms in *'user name'* | *'permission denied'*) fail "etcd does not serve: $(error_in "$alarms")" ;; esac
     # A backup that was missed runs right after the boot, when etcd may still be starting.
-    attempts=$((attempts + 1))
-    case $attempts,$alarms in 12,* | *'user name'* | *'permission denied'*)
-      fail "etcd does not serve: $(error_in "$alarms")" ;;
-    esac
+    [ $((attempts += 1)) = 12 ] || continue
+    own_status >/dev/null || fail "etcd does not serve: $(error_in "$alarms")"
+    note=no-quorum
+    break
   done
   case $alarms in *CORRUPT*) fail 'the alarm CORRUPT is set' ;; esac
+
+  [ -n "$note" ] || note=$(compare_data)
+  case $note in
+    outvoted) fail "this member's data differs from a majority's; quorate check names the repair" ;;
+    agrees | others-differ) note= ;;
+  esac
+
   status=$(own_ctl endpoint status -w json 2>&1)
   origin=$(echo "$status" | sed -n 's/.*"cluster_id":\([0-9]*\).*"revision":\([0-9]*\).*/\1 \2/p' | grep .) ||
     fail "etcd does not report its revision: $(error_in "$status")"
@@ -43,9 +51,9 @@ prune() {
     count=0
     case $path in "$prefix"*)
       [ -e "$path" ] || continue
-      if is_intact "$path"; then intact=$((intact + 1)) count=$intact; else damaged=$((damaged + 1)) count=$damaged; fi ;;
+      if is_intact "$path" && ! is_doubted "$path"; then intact=$((intact + 1)) count=$intact; else damaged=$((damaged + 1)) count=$damaged; fi ;;
     esac
-    { [ "$count" -gt "$keep" ] && rm -f "$path" "$verdicts/${path##*/}"; } || echo "$id $revision $path"
+    { [ "$count" -gt "$keep" ] && rm -f "$path" "$path.note" "$verdicts/${path##*/}"; } || echo "$id $revision $path"
   done
 }
 
@@ -84,7 +92,7 @@ record() {
 
 # Repeats the result for a `quorate status` that has no root.
 publish() {
-  newest=$(head -n 1 "$ledger" 2>/dev/null | cut -d ' ' -f 3-)
+  newest=$(cut -d ' ' -f 3- "$ledger" 2>/dev/null | while read -r path; do is_doubted "$path" || { echo "$path"; break; }; done)
   {
     sed 's/^/timer /' "$status_file"
     if [ -e "$newest" ] && is_intact "$newest"; then stat -c 'backup %Y %s %n' "$newest"; fi
@@ -105,7 +113,11 @@ if ! log=$(back_up 2>&1); then
 fi
 echo "$log"
 problem=
-[ -z "$after_file" ] || run_after
+case $(cat "$file.note" 2>/dev/null) in
+  no-quorum) problem='the backup is saved, but without a quorum, its data could not be compared' ;;
+  disputed) problem='the backup is saved, but the members have different data, and none has a majority' ;;
+  *) [ -z "$after_file" ] || run_after ;;
+esac
 if [ ! -e "$file" ]; then
   problem="the backup is gone after the command in 'after'"
 elif ! is_intact "$file"; then

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::compare::COMPARE;
 use crate::{
     cluster::{Cluster, Etcd, backup::DEFAULT_DIR},
     logic::{
@@ -37,25 +38,43 @@ pub(in crate::logic::steps) fn backup_dir(etcd: &Etcd) -> &str {
 
 /// The functions for a member with quorate's files. `fail` prints `failure` before its reason.
 pub(crate) fn for_member(node: &NodeContext<'_>, failure: &str) -> String {
-    let etcdctl = layout::program_path(node.release(), "etcdctl");
-    let pair = client_pair(&node.inputs.etcd, node.facts.has_root_user());
-    let ctl = format!("logged_in {etcdctl} {}", connection_flags(node, pair));
+    let ctl = own_ctl(node, &member_etcdctl(node));
     let data = layout::quoted_data_dir(node.cluster);
     let tools = layout::program_path(node.release(), "");
     [LOGGED_IN, CMP].concat() + &functions(&data, &tools, &ctl, failure)
 }
 
-/// The functions for the timer, which has no password for etcd.
-pub(super) fn for_timer(node: &NodeContext<'_>) -> String {
-    let ctl = format!("tool etcdctl {}", connection_flags(node, node.client_pair()));
-    // Search the directories of both the release and the package, so that an upgrade does not
-    // change the script.
-    functions(&layout::quoted_data_dir(node.cluster), "/opt/etcd/current:/usr/bin", &ctl, "")
+/// Defines `compare_data` in a script with [`for_member`].
+pub(super) fn compare_for_member(node: &NodeContext<'_>) -> String {
+    compare_with(&member_etcdctl(node))
 }
 
-fn connection_flags(node: &NodeContext<'_>, [cert, key]: [&str; 2]) -> String {
-    let url = node.member.address.client_url();
-    format!("--endpoints '{url}' --cacert {CA} --cert {cert} --key {key}")
+fn member_etcdctl(node: &NodeContext<'_>) -> String {
+    let etcdctl = layout::program_path(node.release(), "etcdctl");
+    let pair = client_pair(&node.inputs.etcd, node.facts.has_root_user());
+    format!("logged_in {etcdctl} {}", tls_flags(pair))
+}
+
+/// The functions for the timer, which has no password for etcd.
+pub(super) fn for_timer(node: &NodeContext<'_>) -> String {
+    let etcdctl = format!("tool etcdctl {}", tls_flags(node.client_pair()));
+    let data = layout::quoted_data_dir(node.cluster);
+    // Search the directories of both the release and the package, so that an upgrade does not
+    // change the script.
+    functions(&data, "/opt/etcd/current:/usr/bin", &own_ctl(node, &etcdctl), "")
+        + &compare_with(&etcdctl)
+}
+
+fn tls_flags([cert, key]: [&str; 2]) -> String {
+    format!("--cacert {CA} --cert {cert} --key {key}")
+}
+
+fn own_ctl(node: &NodeContext<'_>, etcdctl: &str) -> String {
+    format!("{etcdctl} --endpoints '{}'", node.member.address.client_url())
+}
+
+fn compare_with(etcdctl: &str) -> String {
+    format!("other_ctl() {{ {etcdctl} --endpoints \"$@\"; }}\n{COMPARE}")
 }
 
 /// The functions for any etcd, with the paths and certificates of its running process.

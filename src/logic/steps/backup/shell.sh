@@ -47,6 +47,7 @@ copy_database() {
 }
 
 # keep_backup save_snapshot|copy_database FILE: the file gets its name only once it is verified.
+# $note, if set, says why the data is not known to be the majority's, and goes into FILE.note.
 keep_backup() {
   mkdir -p "${2%/*}" || fail "${2%/*} cannot be created"
   partial=${2%/*}/.partial-$(uname -n)
@@ -56,9 +57,11 @@ keep_backup() {
     trap 'rm -f "$partial" "$partial.part"' EXIT
     "$1" "$partial"
     matches_checksum "$partial" || fail 'the snapshot does not match its checksum'
+    [ -z "${note-}" ] || { echo "$note" >"$2.note" && flush "$2.note"; } || fail "$2.note cannot be written"
     chmod 0600 "$partial" && put_in_place "$partial" "$2"
   ) || exit 1
   echo "Saved $2"
+  [ -z "${note-}" ] || echo "No majority of the members has confirmed this backup's data."
 }
 
 revision_of() { snapshot_tool status "$1" -w json 2>/dev/null | revision_in "$1"; }

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use serde::Serialize;
 
+use super::compare::Agreement;
 use crate::{
     base::units::age,
     cluster::MemberName,
@@ -16,6 +17,9 @@ use crate::{
 
 /// How long a scheduled backup and its `after` command may take before it counts as overdue.
 const GRACE_SECS: i64 = 3600;
+
+/// Begins the line that has the content of the note beside a backup.
+const NOTE: &str = "note ";
 
 impl TimerState {
     /// The warning for a node that lacks the timer in the cluster file.
@@ -48,8 +52,12 @@ pub struct BackupEntry {
     pub path: String,
     pub taken_unix: i64,
     pub bytes: u64,
-    /// The snapshot was taken without a quorum or under a CORRUPT alarm, or is damaged.
+    /// The snapshot was taken without a quorum or under a CORRUPT alarm, another member had
+    /// different data, or the file is damaged.
     pub doubtful: bool,
+    /// `None`: nothing is recorded. A node records only that no majority has confirmed the data.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub agreement: Option<Agreement>,
     /// The file does not match its checksum.
     pub damaged: bool,
     /// The backup is known to be from before a reset, a restore or the member's replacement.
@@ -67,6 +75,12 @@ impl BackupEntry {
                     entry.doubtful = true;
                 }
                 ("earlier", Some(entry)) => entry.earlier_cluster = true,
+                (_, Some(entry)) if line.starts_with(NOTE) => {
+                    let word = line.trim_start_matches(NOTE);
+                    let agreement = Agreement::parse(word);
+                    entry.doubtful |= agreement.is_contradicted() || word == "no-quorum";
+                    entry.agreement = Some(agreement);
+                }
                 _ => entries.extend(Self::parse(node, line)),
             }
         }
@@ -87,6 +101,7 @@ impl BackupEntry {
             taken_unix,
             bytes,
             doubtful,
+            agreement: None,
             damaged: false,
             earlier_cluster: false,
         })
@@ -103,8 +118,10 @@ impl BackupEntry {
     pub fn caveat(&self) -> Option<&'static str> {
         let caveats = [
             (self.damaged, "damaged"),
+            (self.agreement.is_some_and(Agreement::is_contradicted), "members differed"),
             (self.doubtful, "may be stale"),
             (self.earlier_cluster, "earlier cluster"),
+            (self.agreement == Some(Agreement::Unknown), "not compared"),
         ];
         caveats.into_iter().find_map(|(applies, caveat)| applies.then_some(caveat))
     }
@@ -285,6 +302,20 @@ mod tests {
                 ..BackupStatus::default()
             };
             assert_eq!(status.headline(now), expected);
+        }
+    }
+
+    #[test]
+    fn a_note_shows_and_only_a_known_doubt_keeps_a_backup_from_being_good() {
+        for (note, doubtful, caveat) in [
+            ("", false, None),
+            ("note unknown", false, Some("not compared")),
+            ("note no-quorum", true, Some("may be stale")),
+            ("note disputed", true, Some("members differed")),
+        ] {
+            let entries =
+                BackupEntry::parse_list(&"n1".parse().unwrap(), &format!("1 5 /a.db\n{note}"));
+            assert_eq!((entries[0].doubtful, entries[0].caveat()), (doubtful, caveat), "{note}");
         }
     }
 

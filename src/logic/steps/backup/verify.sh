@@ -18,3 +18,6 @@ is_intact() (
   { mkdir -p "$verdicts" && echo "$result $stamp" >"$verdict"; } 2>/dev/null
   [ $result = intact ]
 )
+
+# is_doubted FILE: whether its note keeps a backup from counting as good.
+is_doubted() { grep -qsx 'disputed\|no-quorum' "$1.note"; }
