@@ -16,6 +16,9 @@ pub struct BackupPolicy {
     pub schedule: String,
     /// How many scheduled backups each node keeps. At least 1.
     pub keep: u32,
+    /// The file has no `keep`. The newest backup of each of the last seven days then stays too,
+    /// unless etcd needs the space.
+    pub keeps_week: bool,
     /// An absolute path on the nodes.
     pub dir: String,
     /// A shell command that gets each finished backup's path as `$1`.
@@ -24,7 +27,13 @@ pub struct BackupPolicy {
 
 impl Default for BackupPolicy {
     fn default() -> Self {
-        Self { schedule: "daily".to_owned(), keep: 7, dir: DEFAULT_DIR.to_owned(), after: None }
+        Self {
+            schedule: "daily".to_owned(),
+            keep: 7,
+            keeps_week: true,
+            dir: DEFAULT_DIR.to_owned(),
+            after: None,
+        }
     }
 }
 

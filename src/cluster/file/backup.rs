@@ -30,6 +30,7 @@ pub(super) fn policy(root: &Table<'_>, data_dir: &Path) -> Result<Option<BackupP
         };
         let keep = u32::try_from(value).ok().filter(|keep| *keep > 0);
         policy.keep = keep.ok_or(error_at(line, problem))?;
+        policy.keeps_week = false;
     }
 
     if let Some(Located { value: text, line }) = table.text("dir")? {

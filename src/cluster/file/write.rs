@@ -142,9 +142,9 @@ fn backup(policy: &BackupPolicy) -> Vec<String> {
         "# Each node saves snapshots on its own disk. A command in `after` can copy them elsewhere.".to_owned(),
         "[backup]".to_owned(),
         line("schedule", &policy.schedule),
-        format!("keep = {}", policy.keep),
-        line("dir", &policy.dir),
     ];
+    lines.extend((!policy.keeps_week).then(|| format!("keep = {}", policy.keep)));
+    lines.push(line("dir", &policy.dir));
     lines.extend(policy.after.iter().map(|command| line("after", command.reveal())));
     lines
 }

@@ -221,8 +221,8 @@ fn is_implied_setting(key: &str, member: &Member, facts: &Facts, inputs: &NodeIn
 
 fn backups(node: &MemberName, facts: &Facts, inputs: &NodeInputs) -> Vec<Difference> {
     let wanted = inputs.etcd.backup.as_ref().map(|policy| {
-        let BackupPolicy { schedule, keep, dir, after } = policy.clone();
-        InstalledSchedule { schedule, keep, dir, after, prunable: 0 }
+        let BackupPolicy { schedule, keep, keeps_week, dir, after } = policy.clone();
+        InstalledSchedule { schedule, keep, keeps_week, dir, after, prunable: 0 }
     });
 
     let mut all = match (&facts.backup_schedule, &wanted) {
@@ -261,7 +261,11 @@ fn backup_settings(
 
     let mut keep = setting("keep", |timer| Some(timer.keep.to_string()));
     let deleted = (old.prunable + 1).saturating_sub(new.keep);
-    if new.keep < old.keep && new.dir == old.dir && deleted > 0 {
+    let drops_week = old.keeps_week && !new.keeps_week;
+    if drops_week && old.keep == new.keep {
+        keep.old = Some(format!("{} and one a day", old.keep));
+    }
+    if (new.keep < old.keep || drops_week) && new.dir == old.dir && deleted > 0 {
         keep.cost = Some(Cost::DeletesBackups([(node.clone(), deleted)].into()));
     }
 

@@ -53,7 +53,7 @@ impl FileVersion {
             lines.extend(root_user.iter().map(|root_user| root_user.cert.clone()));
             lines.extend(etcd.version.map(|version| version.to_string()));
             lines.extend(etcd.variables().map(|(key, value)| format!("{key}={value}")));
-            if let Some(BackupPolicy { schedule, keep, dir, after }) = &etcd.backup {
+            if let Some(BackupPolicy { schedule, keep, dir, after, keeps_week: _ }) = &etcd.backup {
                 lines.push(format!("backup {schedule} {keep} {dir}"));
                 lines.extend(after.iter().map(|command| command.reveal().to_owned()));
             }

@@ -132,6 +132,7 @@ pub(crate) const COPY_ARGUMENT: &str = " \"$backup_copy\"";
 pub struct InstalledSchedule {
     pub schedule: String,
     pub keep: u32,
+    pub keeps_week: bool,
     pub dir: String,
     pub after: Option<AfterCommand>,
     /// How many of the existing backups retention may delete. The next backup leaves `keep - 1`.
@@ -152,6 +153,7 @@ impl InstalledSchedule {
         Some(Self {
             schedule: value("schedule=")?.to_owned(),
             keep: value("keep=")?.parse().ok()?,
+            keeps_week: value("keeps_week=") == Some("yes"),
             dir: value("prefix=")?.rsplit_once('/')?.0.to_owned(),
             after: AfterCommand::new(after),
             prunable,
@@ -176,6 +178,7 @@ mod tests {
             let expected = InstalledSchedule {
                 schedule: "Mon 03:30".to_owned(),
                 keep: 30,
+                keeps_week: false,
                 dir: "/srv/etcd".to_owned(),
                 after: after.and_then(AfterCommand::new),
                 prunable: 12,

@@ -65,6 +65,7 @@ impl Operator {
         etcd.backup = self.keep.map(|keep| {
             let mut policy = BackupPolicy::default();
             policy.keep = keep;
+            policy.keeps_week = false;
             policy
         });
         let (etcd, request) = (Arc::new(etcd), Arc::new(self.request.clone()));
@@ -247,7 +248,14 @@ fn files_and_unit(world: &World, node: MachineIndex, etcd: &Etcd) -> Facts {
         backup_timer: machine.keep.and_then(|_| TimerState::parse("0 ok")),
         backup_schedule: machine.keep.map(|keep| {
             let BackupPolicy { schedule, dir, .. } = BackupPolicy::default();
-            InstalledSchedule { schedule, keep, dir, after: None, prunable: keep }
+            InstalledSchedule {
+                schedule,
+                keep,
+                keeps_week: false,
+                dir,
+                after: None,
+                prunable: keep,
+            }
         }),
         restored: machine.restored.map(|index| world.restores.records[index].clone()),
         ..Facts::default()

@@ -24,6 +24,8 @@ use crate::{
     },
 };
 
+/// Defines the shell function `prune`.
+const RETENTION: &str = include_str!("retention.sh");
 const SERVICE: &str = "/etc/systemd/system/quorate-backup.service";
 pub(crate) const TIMER: &str = "/etc/systemd/system/quorate-backup.timer";
 
@@ -163,25 +165,26 @@ fn script(node: &NodeContext<'_>, policy: &BackupPolicy) -> String {
     format!(
         "#!/bin/sh\n# Backs up this node's etcd. quorate writes this file from [backup] in the cluster file.\n\
          umask 077\nexport LC_ALL=C\n\
-         schedule='{}' keep={} status_file={}\nprefix={}\nfile={}\n\
+         schedule='{}' keep={} keeps_week={} status_file={}\nprefix={}\nfile={}\n\
          after_file={} environment={BACKUP_ENVIRONMENT}\n\
          ledger={BACKUP_LEDGER} summary={BACKUP_SUMMARY} copy_argument={}\n{}\n{}",
         policy.schedule,
         policy.keep,
+        if policy.keeps_week { "yes" } else { "''" },
         status_file(),
         save::prefix(node),
         save::path(node, "scheduled"),
         quote(if policy.after.is_some() { BACKUP_AFTER } else { "" }),
         quote(if gets_copy { COPY_ARGUMENT } else { "" }),
         shell::for_timer(node),
-        include_str!("scheduled.sh"),
+        [RETENTION, include_str!("scheduled.sh")].concat(),
     )
 }
 
 /// The policy from which a node has got its timer.
 pub fn policy_of(installed: &InstalledSchedule) -> BackupPolicy {
-    let InstalledSchedule { schedule, keep, dir, after, .. } = installed.clone();
-    BackupPolicy { schedule, keep, dir, after }
+    let InstalledSchedule { schedule, keep, keeps_week, dir, after, .. } = installed.clone();
+    BackupPolicy { schedule, keep, keeps_week, dir, after }
 }
 
 /// Removes the timer. The backups stay.
@@ -207,4 +210,68 @@ pub fn remove(step: Step) -> Task {
         Script::new(probe),
         change.build(),
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use itertools::Itertools;
+
+    use super::*;
+    use crate::logic::script::node_shell;
+
+    /// Prunes backups of 1 KiB, newest first, and returns those that remain. Each is `DAY-HOUR` in
+    /// January, with an optional note. Today is the 20th.
+    fn remaining(backups: &str, keeps_week: bool, free_kib: u32) -> String {
+        let dir = tempfile::tempdir().unwrap();
+        let path = |backup: &str| dir.path().join(format!("c_202701{backup}"));
+        let mut ledger = String::new();
+        for backup in backups.split(' ') {
+            fs::write(path(backup), [0; 1024]).unwrap();
+            if let Some((_, note)) = backup.split_once(':') {
+                fs::write(path(&format!("{backup}.note")), note).unwrap();
+            }
+            ledger.extend(["1 1 ", &path(backup).to_string_lossy(), "\n"]);
+        }
+
+        let script = Script::builder()
+            .var("data", dir.path().display())
+            .var("prefix", dir.path().join("c_").display())
+            .flag("keeps_week", keeps_week)
+            .include(shell::VERIFY)
+            .include(RETENTION)
+            .line("verdicts=$data; is_intact() { :; }")
+            .line(r#"date() { if [ "$1" = +%s ]; then echo 1800446400; else command date "$@"; fi; }"#)
+            .line(format!("df() {{ echo - - - {free_kib}; }}"))
+            .line(format!("prune 2 {}", here_doc(&ledger)));
+        let output = node_shell().args(["-uc", &String::from(script)]).output().unwrap();
+
+        let left: Vec<_> = backups.split(' ').filter(|backup| path(backup).exists()).collect();
+        assert_eq!(String::from_utf8_lossy(&output.stdout).lines().count(), left.len());
+        left.iter().join(" ")
+    }
+
+    #[test]
+    fn without_keep_the_newest_backup_of_each_of_seven_days_stays_too() {
+        let hourly = "20-3 20-2 20-1 19-9 19-8 14-9 14-8 13-9";
+        assert_eq!(remaining(hourly, true, 1000), "20-3 20-2 19-9 14-9");
+        assert_eq!(remaining(hourly, false, 1000), "20-3 20-2");
+    }
+
+    #[test]
+    fn no_backup_pushes_out_a_better_one() {
+        let backups = "20-6:disputed 20-5:no-quorum 20-4:disputed 20-3:unknown 20-2 20-1 20-0";
+        let expected = "20-6:disputed 20-5:no-quorum 20-3:unknown 20-2 20-1";
+        assert_eq!(remaining(backups, false, 1000), expected);
+    }
+
+    #[test]
+    fn without_keep_backups_leave_half_of_the_free_space_to_etcd() {
+        let daily = "20-0 19-0 18-0 17-0";
+        assert_eq!(remaining(daily, true, 4), daily);
+        assert_eq!(remaining(daily, true, 2), "20-0 19-0 18-0");
+        assert_eq!(remaining("20-0:disputed 19-0 18-0", true, 0), "20-0:disputed 19-0");
+        assert_eq!(remaining(daily, false, 0), "20-0 19-0");
+    }
 }

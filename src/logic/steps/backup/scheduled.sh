@@ -21,9 +21,15 @@ back_up() {
   status=$(own_ctl endpoint status -w json 2>&1)
   origin=$(echo "$status" | sed -n 's/.*"cluster_id":\([0-9]*\).*"revision":\([0-9]*\).*/\1 \2/p' | grep .) ||
     fail "etcd does not report its revision: $(error_in "$status")"
+  # Old backups must give way to a growing database, even if no new one fits.
+  if yields_to_etcd && ! (require_backup_space "${file%/*}") 2>/dev/null; then
+    with_new_backup | prune '' | write_ledger
+  fi
   keep_backup save_snapshot "$file"
-  { echo "$origin $file"; grep -svF " $file" "$ledger"; } | this_cluster | write_ledger
+  with_new_backup | write_ledger
 }
+
+with_new_backup() { { echo "$origin $file"; grep -svF " $file" "$ledger"; } | this_cluster; }
 
 # The ledger has a line for each backup, newest first: cluster ID, revision and path.
 write_ledger() {
@@ -41,19 +47,6 @@ this_cluster() {
     [ "$revision" -le "$newer" ] || break
     newer=$revision
     echo "$cluster $revision $path"
-  done
-}
-
-# Prints the lines that remain. Damaged files are counted apart, so that they push out no good one.
-prune() {
-  intact=0 damaged=0
-  while read -r id revision path; do
-    count=0
-    case $path in "$prefix"*)
-      [ -e "$path" ] || continue
-      if is_intact "$path" && ! is_doubted "$path"; then intact=$((intact + 1)) count=$intact; else damaged=$((damaged + 1)) count=$damaged; fi ;;
-    esac
-    { [ "$count" -gt "$keep" ] && rm -f "$path" "$path.note" "$verdicts/${path##*/}"; } || echo "$id $revision $path"
   done
 }
 
@@ -123,6 +116,6 @@ if [ ! -e "$file" ]; then
 elif ! is_intact "$file"; then
   problem="the backup is damaged after the command in 'after'"
 fi
-prune <"$ledger" | write_ledger
+prune "$keep" <"$ledger" | write_ledger
 [ -z "$problem" ] || { record "failed $problem"; fail "$problem"; }
 record ok

@@ -164,6 +164,9 @@ fn change_schedule(fields: &Fields, file: &ClusterFile) -> Result<String, Mistak
     if !schedule.is_empty() && keep.parse::<NonZeroU32>().is_err() {
         return Err(Control::Keep.mistake("Type how many backups to keep: 1 or more."));
     }
+    // Accepting the suggestion must not end the default retention, which keeps more.
+    let policy = file.spec.etcd.backup.clone().unwrap_or_default();
+    let keep = if policy.keeps_week && keep.parse() == Ok(policy.keep) { "" } else { keep };
     apply(Edit::Backup { schedule, keep }, &file.text, Control::Keep)
 }
 
