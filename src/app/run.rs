@@ -41,7 +41,7 @@ pub(crate) struct Run {
     waits_at_plan: bool,
     creates_first_ca: bool,
     write_failures: Receiver<Error>,
-    recorder: JoinHandle<Result<(Ended, Option<RunLog>)>>,
+    recorder: JoinHandle<FinishedRun>,
 }
 
 /// A run that has ended.
@@ -49,6 +49,8 @@ pub(crate) struct FinishedRun {
     pub ended: Ended,
     /// The next run can continue this log.
     pub log: Option<RunLog>,
+    /// A sentence, if the log could not be written to its end.
+    pub log_warning: Option<String>,
     /// Why the pending files could not be written. The records have it as a finding.
     pub write_failure: Option<Error>,
 }
@@ -150,35 +152,38 @@ impl Run {
     pub(crate) fn finish(self) -> Result<FinishedRun> {
         self.send(RunCommand::Leave);
         let recorded = self.recorder.join();
-        let (ended, log) =
-            recorded.map_err(|_| Error::other("internal error in the log; please report it"))??;
-        Ok(FinishedRun { ended, log, write_failure: self.write_failures.try_recv().ok() })
+        let finished =
+            recorded.map_err(|_| Error::other("internal error in the log; please report it"))?;
+        Ok(FinishedRun { write_failure: self.write_failures.try_recv().ok(), ..finished })
     }
 }
 
 /// Logs every record, even after the front end has left, and passes it on. If the log cannot be
-/// written, the run stops between two changes.
+/// written, the run continues without it: reporting a finished restore as failed would invite a
+/// second one.
 fn record(
     engine: engine::Run,
     claim: Option<Claim>,
     mut first_ca: Option<FirstCa>,
     front_end: &Sender<Record>,
-) -> Result<(Ended, Option<RunLog>)> {
+) -> FinishedRun {
     let (mut lock, mut log) = match claim {
         Some(claim) => (claim.lock, Some(claim.log)),
         None => (None, None),
     };
-    let mut logged = Ok(());
+    let mut log_warning = None;
     let mut outcome = Ended::Incomplete;
 
     for record in &engine.events {
-        if let Some(log) = &mut log
-            && logged.is_ok()
-            && let Err(error) = log.write(&record)
+        if let Some(file) = &mut log
+            && let Err(error) = file.write(&record)
         {
-            logged = Err(error).failed_to(format!("write {}", log.path().display()));
-            // The send fails if the run has already ended.
-            let _ = engine.commands.send(RunCommand::Stop { at_once: false });
+            log_warning = Some(format!(
+                "The log of this run is incomplete, because {} could not be written: {error}. The \
+                 run itself was not affected.",
+                file.path().display()
+            ));
+            log = None;
         }
 
         if let Some(first_ca) = &mut first_ca {
@@ -196,5 +201,5 @@ fn record(
     }
 
     engine.join();
-    logged.map(|()| (outcome, log))
+    FinishedRun { ended: outcome, log, log_warning, write_failure: None }
 }

@@ -121,6 +121,10 @@ pub(crate) fn run_engine<W: Write>(
     let finished = run.finish();
     ask::abandon();
     let finished = finished?;
+    if let Some(warning) = &finished.log_warning {
+        // Standard error may be a file on the same full disk.
+        let _ = writeln!(stream::stderr(), "! {warning}");
+    }
     first_error?;
     match finished.write_failure {
         Some(error) => Err(error.into()),

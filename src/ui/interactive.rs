@@ -300,7 +300,9 @@ fn run_once(
     if outcome.ended.is_none() {
         stop_run(terminal, &run, outcome.exit)?;
     }
-    *shared_log = run.finish()?.log;
+    let finished = run.finish()?;
+    terminal.print_on_exit(finished.log_warning);
+    *shared_log = finished.log;
     Ok(outcome)
 }
 
