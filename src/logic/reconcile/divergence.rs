@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    cluster::{MemberId, MemberName},
+    cluster::{Cluster, MemberId, MemberName},
     logic::{
+        findings::{Diagnosis, Key, found, values},
         steps::{
             SurveyedNode,
             verify::{data::Comparison, stall::Position},
@@ -42,4 +43,25 @@ pub(super) fn agreeing(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Memb
     let revision = members().filter_map(|etcd| etcd.revision).max();
     let newest = members().filter(|etcd| revision.is_some() && etcd.revision == revision);
     newest.map(|etcd| etcd.id).collect()
+}
+
+/// The finding for a member that etcd's corruption check keeps down, while the running members
+/// differ too. Its data must not be replaced, because the fresh copy could come from the corrupt one.
+pub(super) fn corrupt_peer(
+    cluster: &Cluster,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+) -> Option<Diagnosis> {
+    let mut inspections = surveys.iter().map(|(name, node)| (name, &node.facts.queries.inspection));
+    let (node, inspection) = inspections.find(|(_, seen)| seen.has_failed_corruption_check())?;
+    let comparison = compare(surveys);
+    let differs = comparison.finding()?;
+
+    let is_named = |address| inspection.differing_peers.contains(address);
+    let peers = cluster.members.iter().filter(|member| is_named(&member.address));
+    match peers.map(|member| &member.name).collect::<Vec<_>>()[..] {
+        [peer] if comparison.includes(peer) && !comparison.majority().contains(&peer) => {
+            Some(found(Key::CORRUPT_PEER, Some(node), values!(peer = peer)))
+        }
+        _ => comparison.majority().is_empty().then_some(differs),
+    }
 }

@@ -56,6 +56,7 @@ pub fn findings(
 
     findings.extend(unfinished::findings(inputs, assessment, surveys, changes));
     findings.extend(new_ca(surveys, existing));
+    findings.extend(divergence::corrupt_peer(cluster, surveys));
     if changes && plan.has(ChangeKind::Upgrade) {
         findings.extend(old_programs(surveys));
     }

@@ -6,7 +6,7 @@ use itertools::Itertools;
 use openssl::base64::decode_block;
 
 use crate::{
-    cluster::{Cluster, Etcd, EtcdVersion, etcd::variable, releases::Feature},
+    cluster::{Address, Cluster, Etcd, EtcdVersion, etcd::variable, releases::Feature},
     logic::{
         script::{
             Script, ScriptBuilder,
@@ -58,6 +58,8 @@ pub struct Inspection {
     pub has_v2_keys: Option<bool>,
     /// What etcd or etcdutl printed when it failed on this data.
     pub failures: Vec<String>,
+    /// The members whose data differed when etcd's corruption check refused the last start.
+    pub differing_peers: Vec<Address>,
     /// Flags in the cluster file that the installed etcd rejects, with its message.
     pub rejected: BTreeMap<String, String>,
 }
@@ -178,6 +180,11 @@ pub(crate) fn flags<'a>(settings: impl Iterator<Item = (&'a String, &'a String)>
 }
 
 impl Inspection {
+    /// Whether etcd's corruption check has refused the last start.
+    pub fn has_failed_corruption_check(&self) -> bool {
+        self.failures.iter().any(|line| line.contains("found data inconsistency with peers"))
+    }
+
     pub fn parse(output: &str) -> Self {
         let mut inspection = Self::default();
         for (key, rest) in output.lines().filter_map(|line| line.split_once(' ')) {
@@ -199,6 +206,7 @@ impl Inspection {
                     inspection.data_version = inspection.data_version.max(rest.parse().ok());
                 }
                 ("v2", _) => inspection.has_v2_keys = Some(rest == "found"),
+                ("differs-from", _) => inspection.differing_peers.extend(Address::in_url(rest)),
                 ("failure", _) => inspection.failures.push(rest.to_owned()),
                 _ => {}
             }

@@ -26,7 +26,16 @@ failure_of() {
   ended=$(TZ=UTC systemctl show etcd -p ExecMainExitTimestamp --value)
   [ -n "$ended" ] && ended=${ended#* } && ended=$(TZ=UTC0 date -d "${ended% UTC}" +%s) || return 0
   [ -z "$(find "$1/member" -newerct "@$((ended + 1))" -print -quit)" ] || return 0
-  [ -z "$2" ] || why_ended etcd "$2" | sed 's/^/failure /'
+  [ -n "$2" ] || return 0
+  reason=$(why_ended etcd "$2")
+  [ -z "$reason" ] || printf '%s\n' "$reason" | sed 's/^/failure /'
+  case $reason in *'found data inconsistency with peers'*) differing_peers "$2" ;; esac
+}
+
+# differing_peers INVOCATION_ID: the members with whose hash etcd's corruption check has disagreed.
+differing_peers() {
+  start_log etcd "$1" -n 2000 | grep -F 'found different hash values from remote peer' |
+    sed -n 's/.*"remote-peer-endpoints": *\["\([^"]*\)".*/differs-from \1/p'
 }
 
 # last_failure DIR: the same for the last start. In a restart loop, the next one can begin meanwhile, and hide it.

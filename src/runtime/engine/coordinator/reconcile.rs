@@ -44,6 +44,12 @@ impl Coordinator {
         {
             return None;
         }
+        if self.config.intent == Intent::Check
+            && self.run.has_failed_corruption_check()
+            && self.survey_data_hashes(&overview)
+        {
+            return None;
+        }
 
         if !self.run.preflight_passed() && overview.continue_lab_setup(&self.config) {
             self.run.share_assessment(&overview.assessment);
@@ -87,8 +93,8 @@ impl Coordinator {
         // The alarm is cleared only if the hashes cover the members' last revision.
         let may_clear_alarm = run.has_corrupt_alarm() && is_undisputed;
         let is_unhashed_in_preflight = !run.preflight_passed() && run.hash_revision.is_none();
-        let needs_hashes =
-            may_clear_alarm || (is_unhashed_in_preflight && run.questions_data(&self.config));
+        let is_in_question = run.questions_data(&self.config) || run.has_failed_corruption_check();
+        let needs_hashes = may_clear_alarm || (is_unhashed_in_preflight && is_in_question);
 
         let revision = run.common_revision();
         // During the alarm, only a member that catches up changes that revision.

@@ -60,6 +60,12 @@ impl RunProgress {
         running.any(|etcd| etcd.is_corrupt)
     }
 
+    /// Whether etcd's corruption check keeps a member down. Only hashes tell whose data is wrong.
+    pub(crate) fn has_failed_corruption_check(&self) -> bool {
+        let mut all = self.nodes.keys().filter_map(|name| self.facts(name));
+        all.any(|facts| facts.queries.inspection.has_failed_corruption_check())
+    }
+
     /// Whether the user has named a serving member whose data may be moved aside.
     pub(crate) fn questions_data(&self, config: &RunConfig) -> bool {
         let mut named =
