@@ -7,7 +7,7 @@ use crate::{
         backup::{AfterCommand, BackupPolicy},
     },
     event::Step,
-    logic::survey::records::{COPY_ARGUMENT, InstalledSchedule},
+    logic::survey::records::InstalledSchedule,
     logic::{
         script::{
             LocalFile, Script, ScriptBuilder, Task, here_doc,
@@ -15,7 +15,9 @@ use crate::{
                 BACKUP_AFTER, BACKUP_ENVIRONMENT, BACKUP_LEDGER, BACKUP_SCRIPT, BACKUP_SUMMARY,
                 FALLBACK_BACKUP_SCRIPT, STATE_DIR,
             },
-            quote, task_name,
+            quote,
+            task::OUTDATED,
+            task_name,
         },
         steps::{
             NodeContext,
@@ -103,6 +105,8 @@ pub(crate) fn install(node: &NodeContext<'_>, policy: &BackupPolicy, how: Delive
         .var("status_file", status_file())
         .var("after_file", BACKUP_AFTER)
         .var("after_sha256", policy.after.as_ref().map_or(Digest::of(b""), AfterCommand::digest))
+        .flag("has_policy", has_policy(node, policy))
+        .var("outdated", OUTDATED)
         .var("policy", format!("{schedule}, keep {keep} in {dir}"))
         .args([path, SERVICE, TIMER])
         .include(include_str!("probe_schedule.sh"));
@@ -141,6 +145,12 @@ pub(crate) fn install(node: &NodeContext<'_>, policy: &BackupPolicy, how: Delive
     .with_undo(remove(Step::Configure).change.text)
 }
 
+/// Whether the node's timer has the policy's keys, whichever version of quorate has installed it.
+fn has_policy(node: &NodeContext<'_>, policy: &BackupPolicy) -> bool {
+    let installed = node.facts.backup_schedule.as_ref().map(policy_of);
+    installed.is_some_and(|old| BackupPolicy { keeps_week: policy.keeps_week, ..old } == *policy)
+}
+
 fn service_unit(policy: &BackupPolicy, command: &str) -> String {
     let dir = &policy.dir;
     format!(
@@ -167,7 +177,7 @@ fn script(node: &NodeContext<'_>, policy: &BackupPolicy) -> String {
          umask 077\nexport LC_ALL=C\n\
          schedule='{}' keep={} keeps_week={} status_file={}\nprefix={}\nfile={}\n\
          after_file={} environment={BACKUP_ENVIRONMENT}\n\
-         ledger={BACKUP_LEDGER} summary={BACKUP_SUMMARY} copy_argument={}\n{}\n{}",
+         ledger={BACKUP_LEDGER} summary={BACKUP_SUMMARY} gets_copy={}\n{}\n{}",
         policy.schedule,
         policy.keep,
         if policy.keeps_week { "yes" } else { "''" },
@@ -175,7 +185,7 @@ fn script(node: &NodeContext<'_>, policy: &BackupPolicy) -> String {
         save::prefix(node),
         save::path(node, "scheduled"),
         quote(if policy.after.is_some() { BACKUP_AFTER } else { "" }),
-        quote(if gets_copy { COPY_ARGUMENT } else { "" }),
+        if gets_copy { "yes" } else { "''" },
         shell::for_timer(node),
         [RETENTION, include_str!("scheduled.sh")].concat(),
     )

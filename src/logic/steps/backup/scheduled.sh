@@ -54,7 +54,7 @@ this_cluster() {
 run_after() {
   # Some shells quote the line with a syntax error.
   sh -n "$after_file" 2>/dev/null || { problem="the command in 'after' is missing, or has a syntax error"; return; }
-  if [ -n "$copy_argument" ]; then
+  if [ -n "$gets_copy" ]; then
     copies=${file%/*}/.copy-$(uname -n)
     backup_copy=$copies/${file##*/}
     rm -rf "$copies"
@@ -67,9 +67,9 @@ run_after() {
   fi
   # Any user can read a command line, so the inner shell reads the command itself.
   # shellcheck disable=SC2016 # the inner shell expands them
-  after_file=$after_file copy_argument=$copy_argument sh -ec 'eval "$(cat "$after_file")$copy_argument"' after "$file" ||
+  after_file=$after_file sh -ec 'eval "$(cat "$after_file")${backup_copy:+ \"\$backup_copy\"}"' after "$file" ||
     problem="the command in 'after' exited with status $?"
-  [ -z "$copy_argument" ] || rm -rf "$copies"
+  [ -z "$gets_copy" ] || rm -rf "$copies"
 }
 
 # record RESULT: `quorate status` reads this line.
