@@ -21,11 +21,12 @@ pub(crate) fn each_downloader_tries_again(lab: &Lab) {
     cluster.mirror = Some(bad_mirror(lab.own_address(), releases(), |_| Reply::Unavailable));
     cluster.refuses(&["up"]).assert_prints("The server or the connection has failed");
 
-    // Preflight makes the first requests. Each download then begins with the checksums.
+    // Preflight makes the first requests. The download then begins with the checksums, and repeats
+    // only the request that has failed.
     cluster.mirror = Some(bad_mirror(lab.own_address(), releases(), |earlier| match earlier {
         0 | 3 => Reply::Unavailable,
-        5 => Reply::Broken,
-        6.. => Reply::Slow(8),
+        4 => Reply::Broken,
+        5.. => Reply::Slow(8),
         _ => Reply::Whole,
     }));
     let up = cluster.run(&["up"]);
