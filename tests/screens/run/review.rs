@@ -56,14 +56,17 @@ fn numbered(edit: impl Fn(&mut Facts)) -> RunEvent {
         facts.insert(member.name.clone(), found.into());
     }
     let plan = PlanText::new(&cluster, &materials, &facts, Basis::Surveyed);
-    // The real number changes with every script.
-    let number = "7f3a-19c2".to_owned();
-    let text = plan.ticket().replace(&plan.number(), &number);
-    RunEvent::Numbered { plan: number, text, files: plan.files().to_vec() }
+    RunEvent::Numbered { plan: plan.number(), text: plan.ticket(), files: plan.files().to_vec() }
 }
 
 /// The Review page of a run whose plan can be saved.
-fn review(log: &str, numbered: RunEvent) -> Model {
+fn review(log: &str, mut numbered: RunEvent) -> Model {
+    // The real number changes with every script.
+    if let RunEvent::Numbered { plan, text, .. } = &mut numbered {
+        *text = text.replace(&*plan, "7f3a-19c2");
+        "7f3a-19c2".clone_into(plan);
+    }
+
     let mut model = crate::model_at(log, 0);
     model.capabilities.save = true;
     let mut numbered = Some(numbered);
