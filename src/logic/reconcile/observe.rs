@@ -177,13 +177,35 @@ impl<'a> Observer<'a> {
         RestoreRecord::latest(self.inputs.cluster, self.surveys, locked)
     }
 
-    fn serves_restored_data(self, record: &RestoreRecord) -> bool {
-        self.running().any(|etcd| etcd.quorum && etcd.cluster == record.cluster)
+    /// Whether clients use the restored cluster, or have written to it before it went down.
+    fn is_restored_data_in_use(self, record: &RestoreRecord) -> bool {
+        if self.running().any(|etcd| etcd.quorum && etcd.cluster == record.cluster) {
+            return true;
+        }
+
+        // An older etcd cannot bump the revision, and continues from the snapshot's.
+        let snapshot = self.inputs.request.operation.snapshot();
+        let is_unchanged = |revision: u64| {
+            revision == record.revision
+                || (revision < record.revision
+                    && snapshot.is_none_or(|snapshot| revision == snapshot.content.revision))
+        };
+
+        let usable = self.nodes().filter(|(member, facts)| {
+            record.is_applied(facts) && damage(&member.name, facts).is_none()
+        });
+        let revisions: Vec<_> = usable.map(|(_, facts)| facts.revision()).collect();
+        let known = || revisions.iter().flatten().copied();
+
+        // An acknowledged write is on a quorum, so any other quorum would show it.
+        let quorum = self.inputs.cluster.quorum();
+        let is_unwritten = known().all(is_unchanged) && known().count() >= quorum;
+        revisions.len() >= quorum && !is_unwritten
     }
 
     fn restore_progress(self) -> Option<RestoreProgress> {
         let record = self.restored().filter(|record| record.pending.is_some())?;
-        let is_replaced = self.serves_restored_data(record)
+        let is_replaced = self.is_restored_data_in_use(record)
             || self.surveys.values().all(|node| record.is_applied(&node.facts));
         Some(if is_replaced { RestoreProgress::Replaced } else { RestoreProgress::Mixed })
     }
@@ -214,13 +236,13 @@ impl<'a> Observer<'a> {
             && self.data(member, facts).is_none()
     }
 
-    /// An interrupted restore starts over, unless clients may already be using its result.
+    /// An interrupted restore starts over, unless clients may have written to its result.
     fn restore_request(self) -> Option<RestoreRequest> {
         let snapshot = self.inputs.request.operation.snapshot()?;
         let is_in_use = self.restored().is_some_and(|record| {
             let on_nodes = self.nodes().filter_map(|(member, _)| self.pending_snapshot(member));
             record.pending.iter().chain(on_nodes).any(|digest| *digest == snapshot.file.digest)
-                && self.serves_restored_data(record)
+                && self.is_restored_data_in_use(record)
         });
         (!is_in_use).then_some(RestoreRequest { version: snapshot.content.version })
     }

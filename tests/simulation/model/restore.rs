@@ -24,6 +24,9 @@ use super::{
     world::{Address, FOREIGN_CLUSTER, Log, MachineIndex, Unit, World},
 };
 
+/// How much a restore raises the revision.
+const BUMP: u32 = 100;
+
 #[derive(Default)]
 pub(crate) struct Restores {
     /// The operator's backup, and the release that made it.
@@ -52,7 +55,10 @@ pub(crate) fn back_up(world: &mut World) {
 /// Restores the backup while things go wrong, and then again until it is finished.
 pub(crate) fn history(world: &mut World, operator: &mut Operator) {
     let Some((saved, release)) = world.restores.snapshot else { return };
-    let restore = Operation::Restore(snapshot(release));
+    let mut snapshot = snapshot(release);
+    // quorate has to recognize restored data that no client has changed.
+    snapshot.content.revision = (saved.revision + BUMP).into();
+    let restore = Operation::Restore(snapshot);
     let mut is_done = false;
     for _ in 0..world.random.below(3) {
         operator.request.operation.clone_from(&restore);
@@ -234,7 +240,7 @@ fn install(
                 learner: false,
             });
         }
-        let (cluster, revision) = (restored_cluster(nth, record.cluster), data.revision + 100);
+        let (cluster, revision) = (restored_cluster(nth, record.cluster), data.revision + BUMP);
         Log { cluster, term: 1, index: 1, revision, members, damaged: false, ..data }
     });
     let machine = &mut world.machines[node];

@@ -6,6 +6,11 @@ use super::{
 };
 use crate::logic::{
     plan::CaStage,
+    script::LocalFile,
+    steps::{
+        Operation,
+        backup::snapshot::{Snapshot, SnapshotContent},
+    },
     survey::{Answer, records::RestoreRecord},
 };
 
@@ -139,6 +144,46 @@ fn a_restore_is_finished_on_the_nodes_that_lack_its_final_record() {
     world.stop([1]);
     let start_first = [ChangeKind::Start, ChangeKind::FinishRestore].map(|kind| (kind, vec![1]));
     assert_eq!(world.changes(), start_first);
+}
+
+#[test]
+fn a_restore_without_a_quorum_starts_over_only_if_no_client_has_written() {
+    const SAVED: Option<u64> = Some(7);
+    const BUMPED: Option<u64> = Some(1000);
+    let starts_over = |revisions, lost_disks: &[usize]| {
+        let mut world = stopped(revisions);
+        let id = world.id;
+        interrupt_restore(&mut world, id);
+        world.node(1).restored.as_mut().unwrap().revision = 1000;
+        for number in lost_disks {
+            world.node(*number).data = None;
+        }
+
+        let digest = Digest::of(b"");
+        let file = LocalFile { path: "a.db".into(), name: String::new(), bytes: 1, digest };
+        let content =
+            SnapshotContent { revision: 7, version: None, members: Vec::new(), alarms: [].into() };
+        let snapshot =
+            Snapshot { file, content, authentication: None, cluster: None, taken_unix: None };
+        world.request.operation = Operation::Restore(snapshot);
+
+        let plan = world.assess().plan();
+        assert_eq!(plan.blocker, None);
+        assert_ne!(
+            plan.has(ChangeKind::Restore),
+            plan.has(ChangeKind::FinishRestore) && plan.has(ChangeKind::StartQuorum)
+        );
+        plan.has(ChangeKind::Restore)
+    };
+
+    assert!(starts_over([BUMPED; 3], &[]));
+    assert!(starts_over([SAVED; 3], &[]));
+    assert!(starts_over([BUMPED, BUMPED, None], &[]));
+    assert!(!starts_over([BUMPED, None, None], &[]));
+    assert!(!starts_over([BUMPED, Some(1001), Some(1001)], &[]));
+    assert!(!starts_over([SAVED, Some(8), Some(8)], &[]));
+    assert!(!starts_over([BUMPED, Some(1001), BUMPED], &[3]));
+    assert!(starts_over([Some(1001); 3], &[2, 3]), "too few members could continue");
 }
 
 #[test]
