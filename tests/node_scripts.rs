@@ -233,6 +233,7 @@ fn add_changes(scripts: &mut Scripts, node: &NodeContext<'_>) {
             revision: 7,
             pending: Some(Digest::of(b"")),
             superseded: BTreeSet::new(),
+            rejoining: BTreeSet::new(),
         });
         for step in assignment.steps() {
             scripts.add_tasks(reconcile::assigned_tasks(step, &assignment, node));

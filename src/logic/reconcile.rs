@@ -203,6 +203,8 @@ pub struct Assessment {
     pub undone: Vec<Difference>,
     /// The cluster's last restore.
     pub restored: Option<RestoreRecord>,
+    /// A recovery is unfinished.
+    pub is_in_recovery: bool,
     /// Every ID that the file's cluster is known to have had.
     pub lineage: Vec<ClusterId>,
     pub v2_api: V2Api,
@@ -266,6 +268,7 @@ impl Assessment {
             logins: restore::login_change(observer),
             v2_api: V2Api::of_cluster(all.values()),
             restored,
+            is_in_recovery: restore::is_in_recovery(inputs.cluster, all),
             now_unix: inputs.now_unix,
             attempt: None,
             existing,

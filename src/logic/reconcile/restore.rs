@@ -120,9 +120,16 @@ pub(super) fn login_change(observer: Observer<'_>) -> LoginChange {
     change
 }
 
+/// Whether a recovery has continued with one member, and not all others have joined yet.
+pub(super) fn is_in_recovery(cluster: &Cluster, surveys: &Surveys) -> bool {
+    surveys.values().any(|SurveyedNode { facts, .. }| {
+        facts.restored.as_ref().is_some_and(|record| record.awaits_members(cluster, facts))
+    })
+}
+
 /// What a restore or recovery changes for the clients that log in.
 pub(super) fn login_costs(assessment: &Assessment, plan: &Plan) -> Vec<Diagnosis> {
-    let is_recovery = plan.has(ChangeKind::ContinueAlone);
+    let is_recovery = plan.has(ChangeKind::ContinueAlone) || assessment.is_in_recovery;
     let is_resumed = plan.has(ChangeKind::FinishRestore) && assessment.observed.restore.is_some();
     if !is_recovery && !is_resumed && !plan.has(ChangeKind::Restore) {
         return Vec::new();
@@ -155,7 +162,11 @@ pub(super) fn record(
             Some(RestoreRecord { pending: Some(snapshot?.file.digest.clone()), ..new()? })
         }
         ChangeKind::ContinueAlone if restores(assessment, change) => {
-            Some(RestoreRecord { superseded: superseded_members(assessment, change)?, ..new()? })
+            let superseded = superseded_members(assessment, change)?;
+            let others = cluster.members.iter().enumerate();
+            let others = others.filter(|(index, _)| !change.nodes.contains(index));
+            let rejoining = others.map(|(_, member)| member.name.clone()).collect();
+            Some(RestoreRecord { superseded, rejoining, ..new()? })
         }
         ChangeKind::FinishRestore => assessment.restored.clone(),
         _ => None,

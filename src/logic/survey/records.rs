@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, fmt};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    cluster::{ClusterId, Digest, MemberId, Token, backup::AfterCommand},
+    cluster::{ClusterId, Digest, MemberId, MemberName, Token, backup::AfterCommand},
     logic::script::{
         Script,
         layout::{EXAM_DIR, STATE_DIR},
@@ -103,6 +103,9 @@ pub struct RestoreRecord {
     pub pending: Option<Digest>,
     /// Members whose data `recover` found to be no newer than the data that it kept.
     pub superseded: BTreeSet<MemberId>,
+    /// The nodes that have to join before a recovery is finished.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub rejoining: BTreeSet<MemberName>,
 }
 
 /// The state of a node's backup timer.

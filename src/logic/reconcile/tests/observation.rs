@@ -86,6 +86,7 @@ pub(super) fn interrupt_restore(w: &mut World, cluster: ClusterId) {
         revision: 1,
         pending: Some(Digest::of(b"")),
         superseded: [].into(),
+        rejoining: [].into(),
     });
 }
 

@@ -70,6 +70,7 @@ impl RestoreRecord {
             revision: next_revision(serial, highest),
             pending: None,
             superseded: BTreeSet::new(),
+            rejoining: BTreeSet::new(),
         })
     }
 
@@ -86,6 +87,17 @@ impl RestoreRecord {
         let rivals = nodes().filter(is_replaced).filter(|facts| !self.supersedes(facts));
         nodes().any(|facts| self.is_applied(facts))
             && (self.pending.is_some() || rivals.count() < cluster.quorum())
+    }
+
+    /// Whether the node serves the result of a recovery, and a member of the file has yet to vote there.
+    pub fn awaits_members(&self, cluster: &Cluster, facts: &Facts) -> bool {
+        let Some(etcd) = facts.running().filter(|etcd| etcd.cluster == self.cluster) else {
+            return false;
+        };
+        let votes = |name: &MemberName| {
+            etcd.members.iter().any(|entry| entry.name == name.as_str() && !entry.learner)
+        };
+        self.rejoining.iter().any(|name| cluster.member(name).is_some() && !votes(name))
     }
 
     /// Whether the node has the restored data.

@@ -140,7 +140,9 @@ impl Examination<'_> {
 
         let is_restore =
             matches!(inputs.request.operation, Operation::Restore(_) | Operation::Recover)
-                || facts.restored.as_ref().is_some_and(|record| record.pending.is_some());
+                || facts.restored.as_ref().is_some_and(|record| {
+                    record.pending.is_some() || record.awaits_members(self.cluster, facts)
+                });
         if is_restore && facts.owner().is_some() {
             facts.queries.authentication =
                 Answer::or_unknown(database::authentication(host, facts.data_dir(self.cluster)));
