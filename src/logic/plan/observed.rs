@@ -204,7 +204,7 @@ pub struct Data {
     pub version: Option<EtcdVersion>,
     /// The WAL shows that no client has ever written.
     pub unused: bool,
-    /// Whether the data has v2 API keys. Checked only before an upgrade to 3.6.
+    /// Whether the data has v2 API keys. Checked only before an upgrade to 3.6, and without TLS.
     pub has_v2_keys: Option<bool>,
     /// etcd has refused to start with this data, or it differs from a quorum's.
     pub damaged: bool,

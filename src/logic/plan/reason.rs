@@ -123,6 +123,8 @@ pub enum Reason {
     LeftOutOfTlsMove(MemberId),
     /// An alarm is set, and a move to TLS would copy it into the new cluster.
     AlarmBeforeTlsMove,
+    /// The cluster has keys of the v2 API, which a move to TLS cannot copy.
+    V2KeysBeforeTlsMove,
     /// An unfinished move to TLS cannot be rolled back: this node was not reached, and may have
     /// stored a write in the new cluster.
     NeededToSettle(NodeIndex),

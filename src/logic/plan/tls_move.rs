@@ -98,6 +98,12 @@ pub(super) fn check(situation: Situation<'_>) -> Result<(), Reason> {
     if observed.access == Some(Access::Denied) {
         return Err(Reason::AccessDenied);
     }
+    if situation
+        .nodes()
+        .any(|(_, node)| node.data.is_some_and(|data| data.has_v2_keys == Some(true)))
+    {
+        return Err(Reason::V2KeysBeforeTlsMove);
+    }
 
     check_versions(situation)
 }

@@ -13,7 +13,7 @@ use crate::{
             layout::{self, CA, CERT},
             quote,
         },
-        survey::{Facts, process::Process},
+        survey::{Facts, local_etcd, process::Process},
     },
 };
 
@@ -105,6 +105,11 @@ pub fn script(
         && Feature::V2ApiRemoved.arrives_between(old, new)
     {
         calls.push(format!("v2_keys {dir} {seconds}"));
+    }
+    // Only a cluster without TLS can move to TLS, which would leave its v2 keys behind.
+    let url = local_etcd::local_url(facts);
+    if let Some(process) = facts.process.as_ref().filter(|_| url.starts_with("http:")) {
+        calls.push(format!("served_v2_keys {} {}", quote(&process.program_dir()), quote(&url)));
     }
     if has_flags_to_check(facts, etcd) {
         let program = layout::program_path(facts.upstream, "etcd");

@@ -54,6 +54,12 @@ v2_keys() {
   esac
 }
 
+# served_v2_keys DIR URL: prints nothing if the v2 API is off, or denies access.
+served_v2_keys() {
+  keys=$(timeout 5 env -i PATH="$1:$PATH" ETCDCTL_API=2 etcdctl --no-sync --endpoints "$2" ls / 2>/dev/null) || return 0
+  if [ -n "$keys" ]; then echo 'v2 found'; else echo 'v2 none'; fi
+}
+
 # flags PROGRAM FLAG…: etcd parses its flags before it prints its version.
 flags() {
   program=$1

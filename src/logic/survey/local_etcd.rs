@@ -76,7 +76,7 @@ pub fn query_local(facts: &Facts) -> Script {
     script(facts, &format!("if [ -n \"$network\" ] || is_local \"$url\"; then {ask}; fi\n"))
 }
 
-fn local_url(facts: &Facts) -> String {
+pub(super) fn local_url(facts: &Facts) -> String {
     let mut urls = facts.process.iter().flat_map(|process| process.urls("ETCD_LISTEN_CLIENT_URLS"));
     let listens = |url: &&str| !facts.is_stranded() || Address::in_url(url).is_none();
     let url = urls.find(listens).unwrap_or("http://localhost:2379");

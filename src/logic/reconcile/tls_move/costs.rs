@@ -31,7 +31,9 @@ pub(in crate::logic::reconcile) fn of_plan(
     ];
 
     let mut costs = vec![found(Key::TLS_OUTAGE, None, values!()).with_evidence(evidence)];
-    if assessment.v2_api.is_on() {
+    // The planner refuses the move if it has seen v2 keys, but it cannot always look.
+    let mut data = assessment.observed.nodes.iter().flatten().filter_map(|node| node.data);
+    if assessment.v2_api.is_on() && !data.any(|data| data.has_v2_keys == Some(false)) {
         costs.push(found(Key::V2_KEYS_LOST, None, values!()));
     }
     costs
