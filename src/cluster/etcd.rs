@@ -100,7 +100,7 @@ pub fn release(text: &str) -> Result<EtcdVersion, ReleaseError> {
 #[error(
     "the source {0:?} is not a folder or a web address; use one such as \"releases/\" or \
      \"https://mirror.example.com/etcd/{{version}}\"{hint}",
-    hint = if url_login::is_hidden(.0) { ", and percent-encode the password, such as %23 for #" } else { "" }
+    hint = if url_login::is_hidden(.0) { ", and percent-encode the password and the path, such as %2F for / in a password, and %40 for @" } else { "" }
 )]
 pub struct SourceError(String);
 
@@ -116,7 +116,13 @@ impl FromStr for Source {
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._~:/?@!&=+,%[]{}".contains(c);
         let without_placeholders = text.replace("{version}", "").replace("{arch}", "");
         let http = text.starts_with("https://") || text.starts_with("http://");
-        if !http || !text.chars().all(is_allowed) || without_placeholders.contains(['{', '}']) {
+        // In `https://jo:12/ab@mirror`, a password with a slash passes for a host and a path.
+        let may_expose_login = SplitUrl::new(text).public.contains('@');
+        if !http
+            || may_expose_login
+            || !text.chars().all(is_allowed)
+            || without_placeholders.contains(['{', '}'])
+        {
             return Err(SourceError(url_login::hide_unchecked(text)));
         }
         Ok(Self::Mirror(text.to_owned()))
@@ -127,4 +133,27 @@ impl FromStr for Source {
 #[must_use]
 pub fn variable(flag: &str) -> String {
     format!("ETCD_{}", flag.to_ascii_uppercase().replace('-', "_"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn promise_6_a_login_that_passes_for_a_host_is_refused_and_never_shown() {
+        for login in ["jo:12/sesame", "open/sesame", "jo:open@it/sesame", "jo:12/sesame/"] {
+            let url = format!("https://{login}@mirror/etcd");
+            let error = url.parse::<Source>().unwrap_err().to_string();
+            assert!(error.contains("%2F") && !error.contains("sesame"), "{error}");
+            assert_eq!(url_login::hide_typed(&url), "https://…@mirror/etcd");
+        }
+
+        for (url, public) in [
+            ("https://jo:12%2Fsesame@mirror/etcd", "https://mirror/etcd"),
+            ("https://jo:open/sesame@mirror/etcd", "https://mirror/etcd"),
+            ("https://mirror:12/etcd%40v3", "https://mirror:12/etcd%40v3"),
+        ] {
+            assert_eq!(url.parse::<Source>().unwrap().mirror().unwrap().public, public);
+        }
+    }
 }

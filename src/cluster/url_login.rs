@@ -144,7 +144,11 @@ fn logins(text: &str) -> impl Iterator<Item = Range<usize>> {
 
 fn typed_login(line: &str) -> Option<Range<usize>> {
     let (before, rest) = line.split_at(line.find(SCHEME_END)? + SCHEME_END.len());
-    let login = login_of(rest).or_else(|| has_password_for_port(rest).then_some(rest))?;
+    // Before the URL is validated, any later `@` in it may end a password that has a slash.
+    let url = rest.split(SCHEME_END).next()?.split([' ', '"']).next()?;
+    let widest = url.rsplit_once('@').map(|(login, _)| login);
+    let login = widest.into_iter().chain(login_of(rest)).max_by_key(|login| login.len());
+    let login = login.or_else(|| has_password_for_port(rest).then_some(rest))?;
     (is_secret(before, login) && login != HIDDEN).then(|| before.len()..before.len() + login.len())
 }
 
