@@ -41,7 +41,7 @@ use self::start_over::EarlierAttempt;
 pub use self::{
     advice::Advice,
     approval::Approval,
-    describe::{costs, deferred, describe, summary},
+    describe::{costs, deferred, describe, summary, whoever_leads},
     divergence::outvoted,
     findings::{blocker_to_report, findings, occasion, reason, unlisted_member},
     observe::addresses_to_query,

@@ -47,6 +47,18 @@ pub fn describe(cluster: &Cluster, surveys: &Surveys, plan: &Plan) -> Vec<Planne
     planned
 }
 
+/// The `described` changes of a plan, without what depends on the current leader: their order, and
+/// the follower that saves a backup.
+pub fn whoever_leads(plan: &Plan, described: &[PlannedChange]) -> Vec<String> {
+    let line = |(change, described): (&Change, &PlannedChange)| match change.kind {
+        ChangeKind::BackUp => "Save a backup".to_owned(),
+        _ => described.exact(),
+    };
+    let mut lines: Vec<_> = plan.changes.iter().zip(described).map(line).collect();
+    lines.sort();
+    lines
+}
+
 /// The differences that one change removes. `open` has those that earlier changes have left on each
 /// node.
 fn differences_of_change(

@@ -115,20 +115,6 @@ struct Changes<'a> {
     deletions: BTreeSet<&'static str>,
 }
 
-impl Changes<'_> {
-    /// The changes without what depends on the current leader: their order, and the follower that
-    /// saves a backup.
-    fn whoever_leads(&self) -> Vec<String> {
-        let line = |(change, described): (&Change, &PlannedChange)| match change.kind {
-            ChangeKind::BackUp => "Save a backup".to_owned(),
-            _ => described.exact(),
-        };
-        let mut lines: Vec<_> = self.plan.changes.iter().zip(&self.described).map(line).collect();
-        lines.sort();
-        lines
-    }
-}
-
 /// A node's context, and its member with the longer lifetime of the cluster.
 type PlannedNode<'a, 'n> = (&'a Member, NodeContext<'n>);
 
@@ -349,7 +335,9 @@ impl<'a> PlanText<'a> {
         }
         parts.extend(self.moved_aside.iter().cloned());
 
-        parts.extend(self.changes.iter().flat_map(Changes::whoever_leads));
+        if let Some(changes) = &self.changes {
+            parts.extend(reconcile::whoever_leads(&changes.plan, &changes.described));
+        }
 
         // Length prefixes make the concatenation unambiguous.
         let input: String = parts.iter().map(|text| format!("{} {text}\n", text.len())).collect();

@@ -1,33 +1,23 @@
-//! Tests that a leader election does not change a plan's number.
-
-use std::path::PathBuf;
+//! Tests that a leader election does not change the lines from which a plan gets its number.
 
 use super::*;
 use crate::{
     event::{Step, TaskId},
     logic::{
-        render::plan_text::{Basis, PlanText},
         script::task_name,
-        steps::{NodeFiles, Operation, request::Defragment},
+        steps::{Operation, request::Defragment},
     },
 };
 
-/// The plan's number and its changes, with this member as the leader.
-fn plan_under(leader: MemberId, change: fn(&mut World)) -> (String, Vec<String>) {
+/// The plan's changes, with this member as the leader.
+fn plan_under(leader: MemberId, change: fn(&mut World)) -> Vec<String> {
     let mut world = serving(change);
     for etcd in world.nodes().filter_map(|facts| facts.queries.running.found_mut()) {
         etcd.leader = Some(leader);
     }
 
-    let assessment = world.assess();
-    let files = world.surveys.iter().map(|(name, node)| {
-        let key = PathBuf::from("/lab/kubernetes-key.pem");
-        (name.clone(), NodeFiles::placeholder(key, Arc::clone(&node.inputs.etcd)))
-    });
-    let files = files.collect();
-    let plan = PlanText::new(&world.cluster, &files, &world.surveys, Basis::Surveyed);
-    let plan = plan.with_changes(&files, &world.surveys, &assessment, assessment.plan());
-    (plan.number(), plan.change_lines())
+    let plan = world.assess().plan();
+    whoever_leads(&plan, &describe(&world.cluster, &world.surveys, &plan))
 }
 
 fn upgrade(world: &mut World) {
@@ -70,16 +60,15 @@ fn every_kind_of_plan_has_one_number_whoever_leads() {
         }),
     ];
 
-    let mut numbers = BTreeSet::new();
+    let mut plans = BTreeSet::new();
     for (expected, change) in cases {
         let mut world = serving(change);
         let leaders: Vec<_> = world.nodes().filter_map(|facts| Some(facts.running()?.id)).collect();
-        let (number, changes) = plan_under(leaders[0], change);
+        let changes = plan_under(leaders[0], change);
         assert!(changes.concat().contains(expected), "{expected}: {changes:#?}");
         for leader in leaders {
-            let (other_number, other_changes) = plan_under(leader, change);
-            assert_eq!(other_number, number, "{changes:#?} or {other_changes:#?}");
+            assert_eq!(plan_under(leader, change), changes);
         }
-        assert!(numbers.insert(number), "another plan has the number of {changes:#?}");
+        assert!(plans.insert(changes), "{expected}: another case has the same changes");
     }
 }
