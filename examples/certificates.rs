@@ -10,10 +10,8 @@ use std::{env, error::Error, fs, path::Path, time::SystemTime};
 
 use quorate::{
     cluster::{Identity, file},
-    pki::{Pairs, issue_for},
+    pki::{Pairs, Validity, issue_for},
 };
-
-const VALID_DAYS: u32 = 365;
 
 fn main() -> Result<(), Box<dyn Error>> {
     let arguments: Vec<_> = env::args().skip(1).collect();
@@ -32,7 +30,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
 
     let now = SystemTime::UNIX_EPOCH.elapsed()?.as_secs().try_into()?;
-    let certificates = issue_for(&cluster, Pairs::Shared, now, VALID_DAYS)?;
+    let certificates = issue_for(&cluster, Pairs::Shared, now, Validity::default())?;
     fs::create_dir_all(folder)?;
     for written in certificates.write_set(Path::new(folder))? {
         println!("wrote {}", written.display());

@@ -26,6 +26,7 @@ pub(crate) mod root_user;
 pub mod set;
 pub mod sort;
 pub(crate) mod trust;
+mod validity;
 
 /// The former name of [`parse`].
 #[deprecated(note = "use `parse`")]
@@ -41,4 +42,5 @@ pub use self::{
     issue::{Authority, IssueError, Pair, Subject},
     pem::BadPem,
     set::{Pairs, Set, WriteError, issue_for},
+    validity::Validity,
 };

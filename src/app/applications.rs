@@ -42,7 +42,7 @@ use crate::{
         spec::Application,
         steps::verify::history::AUTO_COMPACTION,
     },
-    pki::{BadAuthority, Set, describe, files, pem},
+    pki::{BadAuthority, Set, Validity, describe, files, pem},
     runtime::{
         engine::{connector::ssh::SshConnector, etcd::RequestError},
         history::{connections, last::last_run},
@@ -158,7 +158,7 @@ pub(crate) struct Request<'a> {
     pub parent: &'a Path,
     /// `None`: as the last time, or else the application's usual place.
     pub install_dir: Option<String>,
-    pub days: u32,
+    pub validity: Validity,
     /// Replace the certificate even if it is not due.
     pub renews: bool,
     /// Without the CA's key, the application may use the members' own certificate.

@@ -29,8 +29,8 @@ use crate::{
     event::words::count,
     logic::findings::{Key, found, values},
     pki::{
-        BadAuthority, BadFiles, Check, Need, Requirement, Set, Verdict, WriteError, extra_names,
-        files, gitignore,
+        BadAuthority, BadFiles, Check, Need, Requirement, Set, Validity, Verdict, WriteError,
+        extra_names, files, gitignore,
         inspect::SOON,
         inspect_files,
         missing::{Issued, OldCertificates, Wanted},
@@ -110,7 +110,7 @@ pub(crate) struct IssuedFiles {
 pub(crate) fn issue(
     loaded: &LoadedCluster,
     into: &Path,
-    days: u32,
+    validity: Validity,
     new_ca: bool,
 ) -> Result<IssuedFiles> {
     fs::create_dir_all(into).failed_to(format!("create {}", into.display()))?;
@@ -126,7 +126,7 @@ pub(crate) fn issue(
 
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder: &folder, new_ca };
     let old = pairs_before_client_ca(loaded, &wanted);
-    let issued = wanted.reissue(&OldCertificates::read(&old), &member_names(loaded), now, days);
+    let issued = wanted.reissue(&OldCertificates::read(&old), &member_names(loaded), now, validity);
     let Issued { set, ca_keys } = issued.map_err(|error| CertificateError::issue(loaded, error))?;
 
     if !old.is_empty() {
@@ -180,16 +180,20 @@ fn pairs_before_client_ca(loaded: &LoadedCluster, wanted: &Wanted<'_>) -> Vec<Pa
 
 /// Replaces the certificates of all members and clients, or only the clients' if
 /// [`renewal::can_renew_only_clients`]. Returns the new files.
-pub(crate) fn renew(loaded: &LoadedCluster, days: u32, new_ca: bool) -> Result<Vec<PathBuf>> {
+pub(crate) fn renew(
+    loaded: &LoadedCluster,
+    validity: Validity,
+    new_ca: bool,
+) -> Result<Vec<PathBuf>> {
     let issued = if new_ca {
-        new_ca::issue(loaded, days, true).and_then(|renewal| {
+        new_ca::issue(loaded, validity, true).and_then(|renewal| {
             new_ca::keep_for_unknown_clients(loaded)?;
             Ok(renewal)
         })
     } else if renewal::can_renew_only_clients(loaded) {
-        renewal::issue_for_clients(loaded, days)
+        renewal::issue_for_clients(loaded, validity)
     } else {
-        renewal::issue_all(loaded, days)
+        renewal::issue_all(loaded, validity)
     };
 
     let renewed = issued.and_then(|renewal| renewal.write());
@@ -287,7 +291,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let text = include_str!("../../assets/cluster.toml");
         let loaded = cluster_file::parse(&dir.path().join("cluster.toml"), text).unwrap();
-        issue(&loaded, dir.path(), 40, false).unwrap();
+        issue(&loaded, dir.path(), Validity::Days(40), false).unwrap();
         let after = |hours| {
             let now = Timestamp::now() + jiff::SignedDuration::from_hours(hours);
             expiry_warning(&loaded, now).map(|(_, message)| message)

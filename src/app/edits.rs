@@ -26,6 +26,7 @@ use crate::{
     },
     cluster::MemberName,
     logic::{spec::Spec, steps::Operation},
+    pki::Validity,
     runtime::engine::{RunConfig, Vault},
 };
 
@@ -48,7 +49,7 @@ pub enum EditJob {
         new_member: Option<MemberName>,
     },
     Renew {
-        days: u32,
+        validity: Validity,
     },
 }
 
@@ -102,8 +103,8 @@ impl PendingEdits {
                 let (text, loaded) = self.read(&mut self.lock())?;
                 return Ok(EditReport::Read(Box::new(ClusterFile { text, spec: loaded.spec })));
             }
-            EditJob::Renew { days } => {
-                self.renew(days).failed_to("renew the certificates")?;
+            EditJob::Renew { validity } => {
+                self.renew(validity).failed_to("renew the certificates")?;
             }
             EditJob::Write { before, after, new_member } => {
                 self.edit_text(before, after, new_member.as_ref())?;
@@ -112,11 +113,11 @@ impl PendingEdits {
         Ok(EditReport::Done)
     }
 
-    pub(crate) fn renew(&self, days: u32) -> Result<()> {
+    pub(crate) fn renew(&self, validity: Validity) -> Result<()> {
         let mut edits = self.lock();
         let (_, loaded) = self.read(&mut edits)?;
         let failed = |error| EditError::Renewal { error, cluster: loaded.argument() };
-        edits.renewals.push(renewal::issue_all(&loaded, days).map_err(failed)?);
+        edits.renewals.push(renewal::issue_all(&loaded, validity).map_err(failed)?);
         Ok(())
     }
 
@@ -345,7 +346,10 @@ mod tests {
             let pending = PendingEdits::new(&file);
             let before = files(&dir);
             assert_eq!(pending.run(job(&file, ADD)).unwrap(), EditReport::Done);
-            assert_eq!(pending.run(EditJob::Renew { days: 7 }).unwrap(), EditReport::Done);
+            assert_eq!(
+                pending.run(EditJob::Renew { validity: Validity::Days(7) }).unwrap(),
+                EditReport::Done
+            );
             let planned = pending.open_vault(&pending.load().unwrap()).unwrap();
             assert_eq!(planned.node_files().len(), 6);
             assert!(files(&dir) == before, "{:?}", files(&dir).keys());
@@ -389,7 +393,7 @@ mod tests {
         for (job, cause) in [
             (stale, "changed meanwhile"),
             (job(&file, ADD), "ca-key.pem"),
-            (EditJob::Renew { days: 7 }, "ca-key.pem"),
+            (EditJob::Renew { validity: Validity::Days(7) }, "ca-key.pem"),
             (job(&file, Edit::Release { version: "3.6.17", source: "." }), "etcd-v3.6.17"),
         ] {
             let error = pending.run(job).unwrap_err().to_string();

@@ -2,14 +2,12 @@
 
 use super::{
     Result,
-    certificates::{
-        CertificateError, member_names,
-        renewal::{DEFAULT_DAYS, Renewal},
-    },
+    certificates::{CertificateError, member_names, renewal::Renewal},
     cluster_file::LoadedCluster,
 };
 use crate::{
     logic::steps::Operation,
+    pki::Validity,
     pki::missing::{OldCertificates, Wanted},
     runtime::engine::RunConfig,
 };
@@ -29,7 +27,7 @@ pub(crate) fn first_certificates(
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
     let names = member_names(loaded);
     let now = jiff::Timestamp::now().as_second();
-    let issued = wanted.reissue(&OldCertificates::default(), &names, now, DEFAULT_DAYS);
+    let issued = wanted.reissue(&OldCertificates::default(), &names, now, Validity::default());
     let issued = issued.map_err(|error| CertificateError::issue(loaded, error))?;
     Ok(Some(Renewal::of(folder, issued.set)))
 }

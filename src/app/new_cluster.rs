@@ -16,7 +16,7 @@ use super::{
     certificates::{
         self,
         folder_scan::{self, FolderScan, UnreadableFolder, next_request_dir},
-        renewal::{self, DEFAULT_DAYS},
+        renewal,
         sorting::{FolderContents, FolderRequest, SortedFolder, sort_folder},
     },
     cluster_file::CLUSTER_FILE,
@@ -34,7 +34,7 @@ use crate::{
     },
     event::words::capitalize,
     logic::spec::{Application, Spec},
-    pki::{IssueError, Need, Pairs, Set, issue_for, request::request_for},
+    pki::{IssueError, Need, Pairs, Set, Validity, issue_for, request::request_for},
     runtime::{
         engine::Connector,
         fetch::{self, offer::Offer},
@@ -322,7 +322,7 @@ fn save_certificates(
         }
         Source::Generated => {
             let now = jiff::Timestamp::now().as_second();
-            issued = issue_for(&answers.cluster, Pairs::Shared, now, DEFAULT_DAYS)
+            issued = issue_for(&answers.cluster, Pairs::Shared, now, Validity::default())
                 .map_err(|e| describe(&e))?;
             &issued
         }

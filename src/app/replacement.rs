@@ -12,7 +12,7 @@ use super::{
 use crate::{
     cluster::{Member, MemberName, extra_name::ExtraName},
     logic::steps::Operation,
-    pki::{extra_names, files},
+    pki::{Validity, extra_names, files},
     runtime::history::cluster_lock::{self, LockedMember},
 };
 
@@ -69,10 +69,8 @@ pub(super) fn certificates(
     if lacking.is_empty() {
         return None;
     }
-    renewal::reissue(loaded, renewal::default_days(loaded), |path| {
-        lacking.iter().any(|file| file == path)
-    })
-    .ok()
+    renewal::reissue(loaded, Validity::default(), |path| lacking.iter().any(|file| file == path))
+        .ok()
 }
 
 /// The file's members that the lock does not list as voters. Without a lock, none is known to be new.

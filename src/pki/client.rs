@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use super::{
-    BadAuthority, Set,
+    BadAuthority, Set, Validity,
     credentials::{Renewal, Request},
 };
 use crate::cluster::Cluster;
@@ -75,7 +75,7 @@ pub fn for_api_server(
     client_ca: Option<&Path>,
     into: &Path,
     now_unix: i64,
-    days: u32,
+    validity: Validity,
 ) -> Result<Set, BadAuthority> {
     let client = Client::ApiServer;
     let request = Request {
@@ -87,7 +87,7 @@ pub fn for_api_server(
         spare: Some(client.pair(cluster)),
         renewal: Renewal::Never,
         now_unix,
-        days,
+        validity,
     };
     request.obtain().map(|credentials| credentials.into_set(client.file()))
 }
@@ -122,7 +122,7 @@ mod tests {
         let cluster = cluster(dir.path());
         let into = dir.path().join("into");
         fs::create_dir(&into).unwrap();
-        let issue = |now| for_api_server(&cluster, None, &into, now, 365);
+        let issue = |now| for_api_server(&cluster, None, &into, now, Validity::Days(365));
         let set = issue(NOW).unwrap();
         set.write_set(&into).unwrap();
         let cert = pem::certificates(&fs::read(into.join("apiserver-etcd-client.crt")).unwrap());
@@ -148,17 +148,18 @@ mod tests {
         let made = Authority::read(&cluster.tls.ca, NOW).unwrap();
         let made = made.issue_client("from the CA team", NOW, 30).unwrap();
         fs::remove_file(dir.path().join("ca-key.pem")).unwrap();
-        let error = for_api_server(&cluster, None, &into, NOW, 365).err().unwrap();
+        let error = for_api_server(&cluster, None, &into, NOW, Validity::default()).err().unwrap();
         assert!(matches!(error, BadAuthority::NoKey { .. }), "{error}");
 
         fs::write(cert, &made.cert_pem).unwrap();
         fs::write(key, made.key_pem.reveal()).unwrap();
-        let set = for_api_server(&cluster, None, &into, NOW, 365).unwrap();
+        let set = for_api_server(&cluster, None, &into, NOW, Validity::default()).unwrap();
         assert!(set.public.iter().any(|(_, pem)| *pem == made.cert_pem));
         // etcd would reject this pair if clients have a separate CA.
         let other = dir.path().join("client-ca.pem");
         fs::write(&other, Authority::new("clients", NOW, 30).unwrap().cert_pem().unwrap()).unwrap();
-        let error = for_api_server(&cluster, Some(&other), &into, NOW, 365).err().unwrap();
+        let error =
+            for_api_server(&cluster, Some(&other), &into, NOW, Validity::default()).err().unwrap();
         assert!(error.to_string().contains("client-ca-key.pem"), "{error}");
     }
 

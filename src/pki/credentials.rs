@@ -6,7 +6,7 @@ use std::{
 };
 
 use super::{
-    Authority, BadAuthority, Bundle, Check, Pair, Set, Verdict,
+    Authority, BadAuthority, Bundle, Check, Pair, Set, Validity, Verdict,
     ca::unreadable,
     describe,
     files::read,
@@ -27,7 +27,7 @@ pub(crate) struct Request<'a> {
     pub spare: Option<[PathBuf; 2]>,
     pub renewal: Renewal,
     pub now_unix: i64,
-    pub days: u32,
+    pub validity: Validity,
 }
 
 /// When the pair in the folder is replaced.
@@ -152,9 +152,9 @@ impl Request<'_> {
         let old_name = old.and_then(|old| common_name(&old.pair));
         Ok(match self.common_name {
             Some(name) => {
-                ca.issue_client(old_name.as_deref().unwrap_or(name), self.now_unix, self.days)?
+                ca.issue_client(old_name.as_deref().unwrap_or(name), self.now_unix, self.validity)?
             }
-            None => ca.issue_anonymous(self.stem, self.now_unix, self.days)?,
+            None => ca.issue_anonymous(self.stem, self.now_unix, self.validity)?,
         })
     }
 }

@@ -22,6 +22,7 @@ use openssl::{
     },
 };
 
+use super::Validity;
 use crate::cluster::Secret;
 
 /// `notBefore` is backdated so that a node with a slightly slow clock accepts the certificate.
@@ -120,13 +121,17 @@ impl Authority {
         Self { cert, key }
     }
 
-    /// Issues a key and a certificate for both server and client use. The certificate expires after
-    /// `days`, or with the CA if that is sooner.
+    /// Issues a key and a certificate for both server and client use.
     ///
     /// # Errors
     /// If OpenSSL refuses the names.
-    pub fn issue(&self, subject: &Subject, now: i64, days: u32) -> Result<Pair, IssueError> {
-        self.sign(subject, member_usage()?, now, days)
+    pub fn issue(
+        &self,
+        subject: &Subject,
+        now: i64,
+        validity: impl Into<Validity>,
+    ) -> Result<Pair, IssueError> {
+        self.sign(subject, member_usage()?, now, validity)
     }
 
     /// Like [`Self::issue`], for an existing public key.
@@ -135,7 +140,7 @@ impl Authority {
         subject: &Subject,
         key: &PKeyRef<Public>,
         now: i64,
-        days: u32,
+        validity: impl Into<Validity>,
     ) -> Result<Vec<u8>, IssueError> {
         self.certify(
             &x509_name(Nid::COMMONNAME, &subject.common_name)?,
@@ -143,7 +148,7 @@ impl Authority {
             key,
             member_usage()?,
             now,
-            days,
+            validity,
         )
     }
 
@@ -151,9 +156,14 @@ impl Authority {
     ///
     /// # Errors
     /// If OpenSSL refuses the name.
-    pub fn issue_client(&self, common_name: &str, now: i64, days: u32) -> Result<Pair, IssueError> {
+    pub fn issue_client(
+        &self,
+        common_name: &str,
+        now: i64,
+        validity: impl Into<Validity>,
+    ) -> Result<Pair, IssueError> {
         let subject = Subject { common_name: common_name.to_owned(), ..Subject::default() };
-        self.sign(&subject, ExtendedKeyUsage::new().client_auth().build()?, now, days)
+        self.sign(&subject, ExtendedKeyUsage::new().client_auth().build()?, now, validity)
     }
 
     /// Like [`Self::issue_client`], without a common name. The subject has only the `unit`.
@@ -161,12 +171,12 @@ impl Authority {
         &self,
         unit: &str,
         now: i64,
-        days: u32,
+        validity: impl Into<Validity>,
     ) -> Result<Pair, IssueError> {
         let key = new_key()?;
         let usage = ExtendedKeyUsage::new().client_auth().build()?;
         let name = x509_name(Nid::ORGANIZATIONALUNITNAME, &format!("{unit:.64}"))?;
-        let cert_pem = self.certify(&name, &Subject::default(), &key, usage, now, days)?;
+        let cert_pem = self.certify(&name, &Subject::default(), &key, usage, now, validity)?;
         Ok(Pair { cert_pem, key_pem: Secret::new(key.private_key_to_pem_pkcs8()?) })
     }
 
@@ -175,11 +185,11 @@ impl Authority {
         subject: &Subject,
         usage: X509Extension,
         now: i64,
-        days: u32,
+        validity: impl Into<Validity>,
     ) -> Result<Pair, IssueError> {
         let key = new_key()?;
         let name = x509_name(Nid::COMMONNAME, &subject.common_name)?;
-        let cert_pem = self.certify(&name, subject, &key, usage, now, days)?;
+        let cert_pem = self.certify(&name, subject, &key, usage, now, validity)?;
         Ok(Pair { cert_pem, key_pem: Secret::new(key.private_key_to_pem_pkcs8()?) })
     }
 
@@ -190,11 +200,14 @@ impl Authority {
         key: &PKeyRef<T>,
         usage: X509Extension,
         now: i64,
-        days: u32,
+        validity: impl Into<Validity>,
     ) -> Result<Vec<u8>, IssueError> {
-        let requested_end = expiry(now, days)?;
+        let requested_end = match validity.into() {
+            Validity::AsLongAsCa => None,
+            Validity::Days(days) => Some(expiry(now, days)?),
+        };
         let ca_end = self.cert.not_after();
-        let end = if *requested_end > *ca_end { ca_end } else { &requested_end };
+        let end = requested_end.as_deref().filter(|end| *end < ca_end).unwrap_or(ca_end);
         let mut cert = base_builder(name, key, now, end)?;
         cert.set_issuer_name(self.cert.subject_name())?;
 
@@ -317,6 +330,17 @@ mod tests {
         let root = text_of(&authority().cert_pem().unwrap());
         assert!(root.contains("critical\n                CA:TRUE, pathlen:0\n"), "{root}");
         assert!(root.contains("Certificate Sign, CRL Sign\n"), "{root}");
+    }
+
+    #[test]
+    fn by_default_a_certificate_ends_with_its_ca() {
+        let later = NOW + 100 * 86_400;
+        let member = authority().issue(&minimal_subject(), later, Validity::default());
+        let client = authority().issue_client("operator", later, Validity::default());
+        for pair in [member, client] {
+            let cert = X509::from_pem(&pair.unwrap().cert_pem).unwrap();
+            assert!(*cert.not_after() == *authority().cert.not_after());
+        }
     }
 
     #[test]

@@ -11,14 +11,14 @@ use itertools::Itertools;
 use openssl::x509::X509;
 
 use super::{
-    Authority, BadAuthority, IssueError, Pair, Set,
+    Authority, BadAuthority, IssueError, Pair, Set, Validity,
     ca::{key_beside, unreadable},
     client::Client,
     describe,
     extra_names::ExtraNamesFn,
     files::read,
     pem, root_user,
-    set::{CA_DAYS, subject},
+    set::subject,
 };
 use crate::cluster::{Cluster, Member};
 
@@ -73,7 +73,7 @@ impl Owner<'_> {
         old: Option<&X509>,
         extra_names: ExtraNamesFn<'_>,
         now_unix: i64,
-        days: u32,
+        validity: Validity,
     ) -> Result<Pair, IssueError> {
         let common_name = old.and_then(describe::common_name);
         let common_name = common_name.as_deref();
@@ -86,12 +86,12 @@ impl Owner<'_> {
                 subject.dns.extend(extra.dns);
                 subject.ips.extend(extra.ips);
                 let names: Vec<_> = members.iter().flat_map(|member| extra_names(member)).collect();
-                ca.issue(&subject.with_names(&names), now_unix, days)
+                ca.issue(&subject.with_names(&names), now_unix, validity)
             }
             Self::Client(client) => {
-                ca.issue_client(common_name.unwrap_or(client.common_name()), now_unix, days)
+                ca.issue_client(common_name.unwrap_or(client.common_name()), now_unix, validity)
             }
-            Self::RootUser => ca.issue_client(root_user::NAME, now_unix, days),
+            Self::RootUser => ca.issue_client(root_user::NAME, now_unix, validity),
         }
     }
 }
@@ -116,9 +116,9 @@ fn new_authority(
     [cert, key]: [String; 2],
     issued: &mut Issued,
     now_unix: i64,
-    days: u32,
+    validity: Validity,
 ) -> Result<Authority, BadAuthority> {
-    let ca = Authority::new(title, now_unix, CA_DAYS.max(days))?;
+    let ca = Authority::new(title, now_unix, validity.of_new_ca())?;
     issued.ca_keys.push(key.clone());
     issued.set.public.push((cert, ca.cert_pem()?));
     issued.set.private.push((key, ca.key_pem()?));
@@ -126,14 +126,14 @@ fn new_authority(
 }
 
 impl<'a> Wanted<'a> {
-    /// Issues the missing files, valid from `now_unix` for `days`. With `{member}` in `[tls]`, each
+    /// Issues the missing files, valid from `now_unix`. With `{member}` in `[tls]`, each
     /// member and client gets a pair; otherwise all share one. Existing files are kept.
     /// A certificate without its key is kept too, because the key may be on the nodes.
     ///
     /// # Errors
     /// If the existing CA cannot sign.
-    pub fn issue(&self, now_unix: i64, days: u32) -> Result<Issued, BadAuthority> {
-        self.reissue(&OldCertificates::default(), &|_| Vec::new(), now_unix, days)
+    pub fn issue(&self, now_unix: i64, validity: Validity) -> Result<Issued, BadAuthority> {
+        self.reissue(&OldCertificates::default(), &|_| Vec::new(), now_unix, validity)
     }
 
     /// Like [`Self::issue`], but also replaces the `old` certificates, and keeps their names.
@@ -143,7 +143,7 @@ impl<'a> Wanted<'a> {
         old: &OldCertificates,
         extra_names: ExtraNamesFn<'_>,
         now_unix: i64,
-        days: u32,
+        validity: Validity,
     ) -> Result<Issued, BadAuthority> {
         let all = self.all();
         let has_distinct_names = self.has_distinct_names(&all);
@@ -167,15 +167,15 @@ impl<'a> Wanted<'a> {
 
             let ca_names = names(ca);
             let ca = if kept.is_empty() && is_old(&ca_names[0]) {
-                new_authority(title, ca_names, &mut issued, now_unix, days)?
+                new_authority(title, ca_names, &mut issued, now_unix, validity)?
             } else {
                 let new_title = kept.is_empty().then_some(title.as_str());
-                self.authority(ca, ca_names, new_title, &mut issued, now_unix, days)?
+                self.authority(ca, ca_names, new_title, &mut issued, now_unix, validity)?
             };
 
             for (owner, [cert, key]) in missing {
                 let old = old.0.get(&self.folder.join(&cert)).and_then(Option::as_ref);
-                let pair = owner.issue(&ca, old, extra_names, now_unix, days)?;
+                let pair = owner.issue(&ca, old, extra_names, now_unix, validity)?;
                 issued.set.public.push((cert, pair.cert_pem));
                 issued.set.private.push((key, pair.key_pem));
             }
@@ -212,7 +212,7 @@ impl<'a> Wanted<'a> {
         new: Option<&str>,
         issued: &mut Issued,
         now_unix: i64,
-        days: u32,
+        validity: Validity,
     ) -> Result<Authority, BadAuthority> {
         let here = self.folder.join(&cert);
         let [there, _] = &place.paths;
@@ -225,7 +225,7 @@ impl<'a> Wanted<'a> {
             return Authority::read(there, now_unix);
         }
         let title = new.ok_or_else(|| unreadable(here, io::ErrorKind::NotFound.into()))?;
-        new_authority(title, [cert, key], issued, now_unix, days)
+        new_authority(title, [cert, key], issued, now_unix, validity)
     }
 
     fn all(&self) -> Vec<Signed<'a>> {
@@ -317,7 +317,7 @@ mod tests {
 
     fn issue(cluster: &Cluster, client_ca: Option<&Path>, folder: &Path) -> Vec<String> {
         let wanted = Wanted { cluster, client_ca, folder, new_ca: false };
-        let Issued { set, .. } = wanted.issue(NOW, 365).unwrap();
+        let Issued { set, .. } = wanted.issue(NOW, Validity::default()).unwrap();
         set.write_set(folder).unwrap();
         set.names().map(str::to_owned).collect()
     }
@@ -361,11 +361,11 @@ mod tests {
         }
         let folder = dir.path();
         let wanted = Wanted { cluster: &cluster, client_ca: None, folder, new_ca: false };
-        let error = wanted.issue(NOW, 365).err().unwrap();
+        let error = wanted.issue(NOW, Validity::default()).err().unwrap();
         assert!(matches!(error, BadAuthority::NoKey { .. }), "{error}");
         // Nor by a new CA that the other members would not know.
         fs::remove_file(dir.path().join("ca.pem")).unwrap();
-        let error = wanted.issue(NOW, 365).err().unwrap();
+        let error = wanted.issue(NOW, Validity::default()).err().unwrap();
         assert!(matches!(error, BadAuthority::Unreadable { .. }), "{error}");
     }
 

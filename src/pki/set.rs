@@ -12,13 +12,10 @@ use itertools::Itertools;
 use zeroize::Zeroizing;
 
 use super::{
-    files,
+    Validity, files,
     issue::{Authority, IssueError, Pair, Subject},
 };
 use crate::cluster::{Cluster, Member, Secret};
-
-/// Ten years, because replacing a root CA affects every node at once.
-pub(super) const CA_DAYS: u32 = 3653;
 
 /// Whether members share one certificate, as in the lab, or each get their own, as etcd recommends
 /// (op-guide/security.md).
@@ -47,15 +44,21 @@ pub enum WriteError {
     Io { path: PathBuf, source: io::Error },
 }
 
-/// Issues a new CA and member certificates, valid for `days` from `now` in Unix seconds.
+/// Issues a new CA and member certificates, valid from `now` in Unix seconds.
 ///
 /// Each certificate covers its members' names and addresses, `localhost`, `127.0.0.1` and `::1`.
 /// Peers connect by address, and etcdctl on a node connects over loopback.
 ///
 /// # Errors
 /// If OpenSSL fails.
-pub fn issue_for(cluster: &Cluster, pairs: Pairs, now: i64, days: u32) -> Result<Set, IssueError> {
-    let authority = Authority::new(&format!("{} CA", cluster.name), now, CA_DAYS.max(days))?;
+pub fn issue_for(
+    cluster: &Cluster,
+    pairs: Pairs,
+    now: i64,
+    validity: impl Into<Validity>,
+) -> Result<Set, IssueError> {
+    let validity = validity.into();
+    let authority = Authority::new(&format!("{} CA", cluster.name), now, validity.of_new_ca())?;
     let mut set = Set {
         public: vec![("ca.pem".to_owned(), authority.cert_pem()?)],
         private: vec![("ca-key.pem".to_owned(), authority.key_pem()?)],
@@ -63,12 +66,12 @@ pub fn issue_for(cluster: &Cluster, pairs: Pairs, now: i64, days: u32) -> Result
     match pairs {
         Pairs::Shared => {
             let all: Vec<_> = cluster.members.iter().collect();
-            set.add("kubernetes", authority.issue(&subject("kubernetes", &all), now, days)?);
+            set.add("kubernetes", authority.issue(&subject("kubernetes", &all), now, validity)?);
         }
         Pairs::PerMember => {
             for member in &cluster.members {
                 let name = member.name.as_str();
-                set.add(name, authority.issue(&subject(name, &[member]), now, days)?);
+                set.add(name, authority.issue(&subject(name, &[member]), now, validity)?);
             }
         }
     }

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use super::{ApplicationError, Request, client_statuses, proof::Tester};
 use crate::{
     app::{Error, FailedTo, Result, certificates::ca_key, cluster_file::LoadedCluster},
+    cluster::Secret,
     logic::connect::{
         ClientAccess, ClientKey, Connection, Expiry,
         client_status::ClientStatus,
@@ -203,7 +204,13 @@ fn unchanged(before: &Connection, now_unix: i64) -> Option<Certified> {
 }
 
 fn kept(end_unix: i64, user: Option<String>) -> Certificate {
-    Certificate { change: CertificateChange::Kept, end_unix, is_due: false, user }
+    Certificate {
+        change: CertificateChange::Kept,
+        end_unix,
+        is_due: false,
+        user,
+        is_members: false,
+    }
 }
 
 fn from_file_ca(
@@ -240,6 +247,7 @@ fn from_file_ca(
         end_unix: new.end_unix,
         is_due: new.is_due,
         user: new.common_name(),
+        is_members: is_members_key(loaded, &new.pair.key_pem),
     });
     let set = new.into_set(request.client.file_stem());
     Ok(Certified { set, certificate, way_in, follow_ups, lacks_pair: false })
@@ -313,7 +321,7 @@ fn obtain(
         spare: is_api_server.then(|| pki::client::Client::ApiServer.pair(&loaded.cluster)),
         renewal,
         now_unix,
-        days: request.days,
+        validity: request.validity,
     };
 
     let error = match wanted.obtain() {
@@ -338,6 +346,14 @@ fn obtain(
         }
         .into()),
     }
+}
+
+fn is_members_key(loaded: &LoadedCluster, key: &Secret) -> bool {
+    let mut members = loaded.cluster.members.iter();
+    members.any(|member| {
+        let certificate = files::read(&loaded.cluster.tls.cert_of(&member.name));
+        certificate.is_ok_and(|certificate| pem::is_key_of(key, &certificate))
+    })
 }
 
 fn members_pair(loaded: &LoadedCluster) -> Option<[PathBuf; 2]> {

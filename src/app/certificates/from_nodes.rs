@@ -76,7 +76,7 @@ mod tests {
             let file = dir.path().join("cluster.toml");
             fs::write(&file, include_str!("../../../assets/cluster.toml")).unwrap();
             let loaded = cluster_file::read(&file).unwrap();
-            issue(&loaded, dir.path(), 40, false).unwrap();
+            issue(&loaded, dir.path(), crate::pki::Validity::default(), false).unwrap();
 
             let offer = nodes.offer();
             adopt(&loaded, &offer, &nodes).unwrap();

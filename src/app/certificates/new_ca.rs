@@ -9,7 +9,7 @@ use super::{
 use crate::{
     app::cluster_file::LoadedCluster,
     pki::{
-        Authority, BadAuthority, files,
+        Authority, BadAuthority, Validity, files,
         inspect::SOON,
         missing::{OldCertificates, Wanted},
         sort::Serves,
@@ -42,7 +42,7 @@ fn is_postdated(loaded: &LoadedCluster, now_unix: i64) -> bool {
 /// has expired, or soon will, is replaced too.
 pub(crate) fn issue(
     loaded: &LoadedCluster,
-    days: u32,
+    validity: Validity,
     replaces_members_ca: bool,
 ) -> Result<Renewal, RenewalError> {
     super::renewal::require_own_files(loaded)?;
@@ -77,7 +77,7 @@ pub(crate) fn issue(
         &OldCertificates::read(&old),
         &|member| loaded.certificate_names(member),
         now,
-        days,
+        validity,
     )?;
     Ok(Renewal::of(folder, issued.set))
 }
@@ -138,11 +138,13 @@ mod tests {
                 fs::write(path("ca.pem"), company.cert_pem().unwrap()).unwrap();
                 fs::write(path("ca-key.pem"), company.key_pem().unwrap().reveal()).unwrap();
             }
-            crate::app::certificates::issue(&loaded, dir.path(), 365, false).unwrap();
+            crate::app::certificates::issue(&loaded, dir.path(), Validity::Days(365), false)
+                .unwrap();
             fs::remove_file(path("ca-key.pem")).unwrap();
             fs::remove_file(path("client-ca-key.pem")).unwrap();
 
-            let written = issue(&loaded, 365, true).unwrap().write().unwrap().written;
+            let written =
+                issue(&loaded, Validity::Days(365), true).unwrap().write().unwrap().written;
             assert!(written.contains(&path("client-ca-key.pem")));
             assert_eq!(written.contains(&path("ca.pem")), !is_company);
             assert!(are_usable(&loaded.cluster.tls, &loaded.cluster.members[0]));
@@ -164,7 +166,7 @@ mod tests {
 
         fs::remove_file(lock).unwrap();
         assert!(is_needed(&loaded));
-        issue(&loaded, 365, false).unwrap().write().unwrap();
+        issue(&loaded, Validity::Days(365), false).unwrap().write().unwrap();
         assert!(are_usable(&loaded.cluster.tls, &loaded.cluster.members[0]));
     }
 
@@ -181,12 +183,12 @@ mod tests {
         let old_ca = fs::read(&tls.ca).unwrap();
         assert!(is_needed(&loaded) && !are_usable(tls, member));
 
-        let files = issue(&loaded, 365, false).unwrap().write().unwrap();
+        let files = issue(&loaded, Validity::Days(365), false).unwrap().write().unwrap();
         assert!(!is_needed(&loaded) && are_usable(tls, member));
         assert!(files.moved_aside().iter().any(|old| fs::read(old).unwrap() == old_ca));
 
         let second_ca = fs::read(&tls.ca).unwrap();
-        issue(&loaded, 365, true).unwrap().write().unwrap();
+        issue(&loaded, Validity::Days(365), true).unwrap().write().unwrap();
         assert!(are_usable(tls, member) && fs::read(&tls.ca).unwrap() != second_ca);
     }
 }

@@ -9,7 +9,7 @@ use crate::{
     app::{artifacts::move_aside, cluster_file::LoadedCluster, copied_folder},
     cluster::{Cluster, ClusterName, Member, MemberName, Secret},
     pki::{
-        Authority, BadAuthority, Bundle, Set, WriteError,
+        Authority, BadAuthority, Set, Validity, WriteError,
         client::Client,
         extra_names, files, gitignore,
         missing::{OldCertificates, Wanted},
@@ -36,7 +36,6 @@ pub(crate) enum RenewalError {
 
 type Result<T, E = RenewalError> = std::result::Result<T, E>;
 
-pub(crate) const DEFAULT_DAYS: u32 = 365;
 pub(super) const DAY_SECS: i64 = 24 * 60 * 60;
 
 /// New certificates and keys, so far only in memory.
@@ -128,29 +127,13 @@ pub(crate) fn replace_ca(set: Set, folder: &Path) -> Result<()> {
     Ok(())
 }
 
-/// A year, or the days that the members' certificates have left: a renewal must not shorten their
-/// life unasked.
-pub(crate) fn default_days(loaded: &LoadedCluster) -> u32 {
-    let tls = &loaded.cluster.tls;
-    let now = jiff::Timestamp::now().as_second();
-    // A clone may lack the keys.
-    let read = |path: &Path| pem::certificates(&files::read(path).ok()?).ok();
-    let bundles = loaded.cluster.members.iter().filter_map(|member| {
-        let mut chain = read(&tls.cert_of(&member.name))?.into_iter();
-        Some(Bundle::of(read(&tls.ca)?, chain.next()?, chain.collect(), None))
-    });
-
-    let days_left = |bundle: Bundle| u32::try_from((bundle.ends()? - now) / DAY_SECS + 1).ok();
-    bundles.filter_map(days_left).fold(DEFAULT_DAYS, u32::max)
-}
-
 /// Issues new certificates for all members and clients. A CA that has expired is of no use to
 /// anyone, so it is replaced.
-pub(crate) fn issue_all(loaded: &LoadedCluster, days: u32) -> Result<Renewal> {
+pub(crate) fn issue_all(loaded: &LoadedCluster, validity: Validity) -> Result<Renewal> {
     if super::new_ca::is_needed(loaded) {
-        return super::new_ca::issue(loaded, days, false);
+        return super::new_ca::issue(loaded, validity, false);
     }
-    reissue(loaded, days, |_| true)
+    reissue(loaded, validity, |_| true)
 }
 
 /// Whether the key of the members' CA is elsewhere, and the clients have a CA of their own.
@@ -160,15 +143,15 @@ pub(crate) fn can_renew_only_clients(loaded: &LoadedCluster) -> bool {
         && loaded.etcd.client_ca.as_deref().is_some_and(|ca| read(ca).is_ok())
 }
 
-pub(crate) fn issue_for_clients(loaded: &LoadedCluster, days: u32) -> Result<Renewal> {
+pub(crate) fn issue_for_clients(loaded: &LoadedCluster, validity: Validity) -> Result<Renewal> {
     let Cluster { members, tls, .. } = &*loaded.cluster;
-    reissue(loaded, days, |path| members.iter().all(|member| tls.cert_of(&member.name) != path))
+    reissue(loaded, validity, |path| members.iter().all(|member| tls.cert_of(&member.name) != path))
 }
 
 /// Issues a member's own certificate, or a new one for all that share it.
 pub(crate) fn issue_for(loaded: &LoadedCluster, member: &MemberName) -> Result<Renewal> {
     let certificate = loaded.cluster.tls.cert_of(member);
-    reissue(loaded, default_days(loaded), |path| path == certificate)
+    reissue(loaded, Validity::default(), |path| path == certificate)
 }
 
 /// Reissues the members' certificates that lack an extra name or a client address. `None` if
@@ -186,7 +169,7 @@ pub(crate) fn add_extra_names(loaded: &LoadedCluster, vault: &Vault) -> Option<R
     if lacking.is_empty() {
         return None;
     }
-    reissue(loaded, default_days(loaded), |path| lacking.iter().any(|file| file == path)).ok()
+    reissue(loaded, Validity::default(), |path| lacking.iter().any(|file| file == path)).ok()
 }
 
 /// A copied cluster file may still name the certificates of its original.
@@ -197,7 +180,7 @@ pub(super) fn require_own_files(loaded: &LoadedCluster) -> Result<()> {
 
 pub(crate) fn reissue(
     loaded: &LoadedCluster,
-    days: u32,
+    validity: Validity,
     replaces: impl Fn(&Path) -> bool,
 ) -> Result<Renewal> {
     require_own_files(loaded)?;
@@ -226,7 +209,7 @@ pub(crate) fn reissue(
             &OldCertificates::read(&certificates),
             &|member| loaded.certificate_names(member),
             now,
-            days,
+            validity,
         )?
         .set;
     Ok(Renewal { folder: folder.to_owned(), set })
@@ -254,20 +237,9 @@ mod tests {
             };
             (1..=5).filter(has_it).collect::<Vec<_>>()
         };
-        issue(&load("10.0.0.5"), dir.path(), 40, false).unwrap();
+        issue(&load("10.0.0.5"), dir.path(), Validity::Days(40), false).unwrap();
         assert_eq!(owners("10.0.0.5"), [5]);
-        issue_all(&load("10.0.1.5"), 40).unwrap().write().unwrap();
+        issue_all(&load("10.0.1.5"), Validity::Days(40)).unwrap().write().unwrap();
         assert_eq!(owners("10.0.1.5"), [5]);
-    }
-
-    #[test]
-    fn by_default_a_renewal_never_expires_before_the_old_certificates() {
-        for (old_days, expected) in [(40, 365..=365), (500, 500..=501)] {
-            let dir = tempfile::tempdir().unwrap();
-            let text = include_str!("../../../assets/cluster.toml");
-            let loaded = cluster_file::parse(&dir.path().join("cluster.toml"), text).unwrap();
-            issue(&loaded, dir.path(), old_days, false).unwrap();
-            assert!(expected.contains(&default_days(&loaded)), "{old_days}");
-        }
     }
 }

@@ -81,10 +81,27 @@ fn folder_copy(local: &X509, served: &X509, is_managed: bool, is_applied: bool) 
     if local == served || !(is_managed || (lasts_longer && is_newer)) {
         FolderCopy::Same
     } else if local.not_before() < served.not_before()
-        && (is_applied || local.not_after() < served.not_after())
+        && (is_applied || local.not_after() <= served.not_after())
     {
         FolderCopy::Older
     } else {
         FolderCopy::Renewed
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::pki::{Authority, Validity};
+
+    #[test]
+    fn of_two_certificates_that_end_with_their_ca_the_later_one_is_the_renewal() {
+        let ca = Authority::new("Lab CA", 0, 3650).unwrap();
+        let [old, new] = [1000, 2000].map(|now| {
+            let pair = ca.issue_client("n1", now, Validity::default()).unwrap();
+            X509::from_pem(&pair.cert_pem).unwrap()
+        });
+        assert_eq!(folder_copy(&old, &new, true, false), FolderCopy::Older);
+        assert_eq!(folder_copy(&new, &old, true, false), FolderCopy::Renewed);
     }
 }

@@ -24,7 +24,7 @@ use crate::{
         plain_run::plain_connector,
         stream,
     },
-    pki::{Verdict, gitignore},
+    pki::{Validity, Verdict, gitignore},
     ui::plain::lines::Paint,
 };
 
@@ -40,9 +40,9 @@ pub(crate) enum CertsCommand {
         /// Where the files go
         #[arg(long, default_value = ".")]
         into: PathBuf,
-        /// How many days they are valid
-        #[arg(long, default_value_t = renewal::DEFAULT_DAYS)]
-        days: u32,
+        /// How many days they are valid [default: as long as their CA]
+        #[arg(long)]
+        days: Option<u32>,
         /// Create a new CA, even if the cluster has one
         #[arg(long)]
         new_ca: bool,
@@ -55,7 +55,7 @@ pub(crate) enum CertsCommand {
     Renew {
         #[command(flatten)]
         target: Target,
-        /// How many days they are valid [default: 365, or as long as the old ones if that is longer]
+        /// How many days they are valid [default: as long as their CA]
         #[arg(long)]
         days: Option<u32>,
         /// Replace the CA too, even if its key is lost; one that has expired is always replaced
@@ -94,12 +94,14 @@ pub(crate) enum CertsCommand {
 pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit> {
     match command {
         CertsCommand::Issue { target, days, root_user: true, .. } => {
-            issue_root_user(global, target, *days)
+            issue_root_user(global, target, (*days).into())
         }
         CertsCommand::Issue { target, into, days, new_ca, root_user: false } => {
-            issue(global, target, into, *days, *new_ca)
+            issue(global, target, into, (*days).into(), *new_ca)
         }
-        CertsCommand::Renew { target, days, new_ca } => renew(global, target, *days, *new_ca),
+        CertsCommand::Renew { target, days, new_ca } => {
+            renew(global, target, (*days).into(), *new_ca)
+        }
         CertsCommand::Inspect { target } => inspect(global, target),
         CertsCommand::Sort { folder, target, into } => {
             sort::sort(global, folder, target, into.as_deref())
@@ -111,9 +113,9 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
     }
 }
 
-fn issue_root_user(global: &GlobalArgs, target: &Target, days: u32) -> Result<Exit> {
+fn issue_root_user(global: &GlobalArgs, target: &Target, validity: Validity) -> Result<Exit> {
     let loaded = target.find()?;
-    let written = root_user::issue(&loaded, days)?;
+    let written = root_user::issue(&loaded, validity)?;
 
     print_paths(&written)?;
     if !global.quiet {
@@ -129,11 +131,11 @@ fn issue(
     global: &GlobalArgs,
     target: &Target,
     into: &Path,
-    days: u32,
+    validity: Validity,
     new_ca: bool,
 ) -> Result<Exit> {
     let loaded = target.find()?;
-    let issued = certificates::issue(&loaded, into, days, new_ca)?;
+    let issued = certificates::issue(&loaded, into, validity, new_ca)?;
     print_issued(global, &loaded, &issued)?;
     if !global.quiet {
         print_applications_first(&loaded)?;
@@ -141,10 +143,9 @@ fn issue(
     Ok(Exit::Success)
 }
 
-fn renew(global: &GlobalArgs, target: &Target, days: Option<u32>, new_ca: bool) -> Result<Exit> {
+fn renew(global: &GlobalArgs, target: &Target, validity: Validity, new_ca: bool) -> Result<Exit> {
     let loaded = target.find()?;
-    let days = days.unwrap_or_else(|| renewal::default_days(&loaded));
-    let written = certificates::renew(&loaded, days, new_ca)?;
+    let written = certificates::renew(&loaded, validity, new_ca)?;
 
     print_paths(&written)?;
     if !global.quiet {

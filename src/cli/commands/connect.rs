@@ -18,7 +18,6 @@ use crate::{
     app::{
         Exit,
         applications::{self, Request},
-        certificates::renewal::DEFAULT_DAYS,
         cluster_file::LoadedCluster,
     },
     cli::{
@@ -56,9 +55,9 @@ pub(crate) struct ConnectArgs {
     /// Where the certificate will be on the application's machine [default: its usual place]
     #[arg(long, value_name = "DIR", value_parser = parse_install_dir)]
     pub install_dir: Option<String>,
-    /// How many days a new certificate is valid
-    #[arg(long, default_value_t = DEFAULT_DAYS, value_parser = clap::value_parser!(u32).range(1..=36_500))]
-    pub days: u32,
+    /// How many days a new certificate is valid [default: as long as its CA]
+    #[arg(long, value_parser = clap::value_parser!(u32).range(1..=36_500))]
+    pub days: Option<u32>,
     /// Replace the certificate, even if it has over 30 days left
     #[arg(long)]
     pub renew: bool,
@@ -77,9 +76,9 @@ pub(crate) struct KubernetesArgs {
     /// Where the files go
     #[arg(long, value_name = "DIR", default_value = "kubernetes")]
     pub into: PathBuf,
-    /// How many days the API server's certificate is valid
-    #[arg(long, default_value_t = DEFAULT_DAYS)]
-    pub days: u32,
+    /// How many days the API server's certificate is valid [default: as long as its CA]
+    #[arg(long)]
+    pub days: Option<u32>,
 }
 
 /// An application as a value on the command line.
@@ -128,7 +127,7 @@ pub(crate) fn connect(global: &GlobalArgs, args: ConnectArgs) -> Result<Exit> {
         into: args.into.as_deref(),
         parent: Path::new("."),
         install_dir: args.install_dir,
-        days: args.days,
+        validity: args.days.into(),
         renews: args.renew,
         may_share_key: false,
         ssh: (!args.offline).then_some(connector),

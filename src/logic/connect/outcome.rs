@@ -31,6 +31,8 @@ pub struct Certificate {
     pub is_due: bool,
     /// Its common name.
     pub user: Option<String>,
+    /// The client shares it with the members, because no other can be issued here.
+    pub is_members: bool,
 }
 
 /// What etcd's authentication asks of a client.
@@ -140,7 +142,8 @@ impl Outcome {
 
     fn certificate_note(&self) -> (Level, String) {
         let client = self.client();
-        let Some(Certificate { change, end_unix, is_due, .. }) = self.certificate else {
+        let Some(Certificate { change, end_unix, is_due, is_members, .. }) = self.certificate
+        else {
             if self.connection.has_certificate() {
                 let note = format!(
                     "{client} keeps any certificate that it has. It can get a new one once the \
@@ -157,12 +160,15 @@ impl Outcome {
                 CertificateChange::Kept => {
                     "Renewing it needs the CA's key, and a CA that lasts longer."
                 }
-                _ => "For a longer one, connect again with more --days. It cannot outlast its CA.",
+                _ => "For a longer one, connect again without --days. It cannot outlast its CA.",
             };
             return (Level::Problem, format!("The certificate of {client} {expiry}. {remedy}"));
         }
 
         let note = match change {
+            CertificateChange::Issued | CertificateChange::Kept if is_members => {
+                format!("{client} uses the members' certificate. It {expiry}.")
+            }
             CertificateChange::Issued => format!("{client} has its own certificate. It {expiry}."),
             CertificateChange::Kept => format!("{client} keeps its certificate. It {expiry}."),
             CertificateChange::Renewed if client.profile().runs_on_this_computer() => {

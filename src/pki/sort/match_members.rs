@@ -129,6 +129,7 @@ impl Sorted {
                 (a + keys(one))
                     .cmp(&(b + keys(other)))
                     .then_with(|| compare_times(one.not_after(), other.not_after()))
+                    .then_with(|| compare_times(one.not_before(), other.not_before()))
             })
             .map(|(_, leaf)| leaf)
     }

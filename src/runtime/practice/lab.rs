@@ -19,7 +19,7 @@ use crate::{
         url_login::SplitUrl,
     },
     pki::{
-        gitignore,
+        Validity, gitignore,
         set::{Pairs, issue_for},
     },
 };
@@ -27,8 +27,6 @@ use crate::{
 /// Written last, so its presence means that the lab is complete.
 pub(super) const CLUSTER_FILE: &str = "cluster.toml";
 const CERTIFICATES: [&str; 4] = ["ca.pem", "ca-key.pem", "kubernetes.pem", "kubernetes-key.pem"];
-/// Disposable machines do not need more than a year.
-const VALIDITY_DAYS: u32 = 365;
 
 /// Issues the certificates and writes the cluster file, unless that file exists.
 pub(super) fn provision(
@@ -78,8 +76,8 @@ fn issue_certificates(lab_dir: &LabDir, cluster: &Cluster) -> Result<(), Error> 
     let certificate_error = |e: &dyn std::error::Error| Error::Certificates(e.to_string());
     let now = SystemTime::now().duration_since(UNIX_EPOCH).map_err(|e| certificate_error(&e))?;
     let now = i64::try_from(now.as_secs()).map_err(|e| certificate_error(&e))?;
-    let set =
-        issue_for(cluster, Pairs::Shared, now, VALIDITY_DAYS).map_err(|e| certificate_error(&e))?;
+    let set = issue_for(cluster, Pairs::Shared, now, Validity::default())
+        .map_err(|e| certificate_error(&e))?;
 
     // Certificates without a cluster file are unused leftovers of an interrupted call.
     for name in CERTIFICATES {

@@ -9,7 +9,7 @@ use super::{backups, new_members, replay::default_options};
 use crate::{
     app::{
         Result, applications, artifacts,
-        certificates::{self, from_nodes, renewal, root_user},
+        certificates::{self, from_nodes, root_user},
         cluster_file::LoadedCluster,
         edits::PendingEdits,
         exercises::{Attempt, PracticeMachines},
@@ -28,6 +28,7 @@ use crate::{
         run_view::RunView,
         survey::firewall_survey::{self, FirewallSurvey},
     },
+    pki::Validity,
     runtime::{
         engine::{RunCommand, Vault, connector::ssh::SshConnector, status::StatusReader},
         history::{connections, run_log_reader::RunLogReader},
@@ -175,7 +176,7 @@ impl RunServices {
             into: None,
             parent,
             install_dir: None,
-            days: renewal::DEFAULT_DAYS,
+            validity: Validity::default(),
             renews: false,
             may_share_key: false,
             ssh: Some(self.connector.non_interactive()),
@@ -198,7 +199,7 @@ impl RunServices {
                 report::markdown(records, Detail::Commands)
             })?,
             Artifact::Certificates => {
-                self.edits.renew(renewal::default_days(&self.loaded))?;
+                self.edits.renew(Validity::default())?;
                 PathBuf::new()
             }
             Artifact::Files(files) => self.write_certificates(*files)?,
@@ -208,18 +209,20 @@ impl RunServices {
     /// Returns the folder that has the files.
     fn write_certificates(&self, files: CertificateFiles) -> Result<PathBuf> {
         let loaded = &self.loaded;
-        let days = renewal::default_days(loaded);
+        let validity = Validity::default();
         let folder = loaded.cluster.tls.ca.parent().unwrap_or(Path::new("."));
 
         let written = match files {
-            CertificateFiles::NewCa => certificates::renew(loaded, days, true)?,
-            CertificateFiles::RootUser => root_user::issue(loaded, days)?,
+            CertificateFiles::NewCa => certificates::renew(loaded, validity, true)?,
+            CertificateFiles::RootUser => root_user::issue(loaded, validity)?,
             CertificateFiles::RootUserOfNodes => {
                 let connector = self.connector.as_ref();
                 KeySearch::run(loaded, &[], connector).copy_root_user(loaded, connector)?;
                 return Ok(folder.to_owned());
             }
-            CertificateFiles::Missing => certificates::issue(loaded, folder, days, false)?.written,
+            CertificateFiles::Missing => {
+                certificates::issue(loaded, folder, validity, false)?.written
+            }
             CertificateFiles::Requests => certificates::request(loaded, None)?,
         };
         let folders = written.iter().filter_map(|path| path.parent());

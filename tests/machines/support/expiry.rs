@@ -1,4 +1,4 @@
-//! Lets a cluster's CA expire, while its members' certificates have most of a year left.
+//! Lets a cluster's CA expire, while its members' certificates have years left.
 
 use std::fs;
 

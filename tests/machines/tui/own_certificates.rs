@@ -115,6 +115,7 @@ pub(crate) fn a_late_machine_and_files_in_the_current_folder_lead_to_a_client_th
     session.wait_for("Which application do you want to connect?");
     session.pick(DOWN, "etcdctl");
     session.answer_each(&[("impersonate a member", DOWN), ("▸ Use the members'", ENTER)]);
+    session.wait_for("etcdctl uses the members' certificate.");
     session.wait_for("all five members served a read");
 
     let files = at_home(&university, "cd icc-etcd/etcdctl; /bin/tar -c . | /usr/bin/base64");

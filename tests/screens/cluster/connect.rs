@@ -133,6 +133,7 @@ pub(crate) fn succeed(model: &mut Model, client: &Client) {
     let outcome = Outcome {
         instructions: settings.instructions("icc-etcd"),
         certificate: connection.expires_unix.map(|end_unix| Certificate {
+            is_members: false,
             change: CertificateChange::Issued,
             end_unix,
             is_due: false,

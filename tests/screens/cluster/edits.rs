@@ -12,6 +12,7 @@ use quorate::{
         spec::Spec,
         steps::Operation,
     },
+    pki::Validity,
     runtime::ssh::prompt::Prompt,
     ui::screen::{
         Context, Effect, Exit, Job, JobError, JobResult, Model, Msg, OpenedFrom, Overlay, PageId,
@@ -320,11 +321,14 @@ fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
             Vec::from_iter((kind == EditKind::RemoveMember).then_some(answers))
         );
     }
-    let effects = enter(&mut answered(EditKind::Renew, "90"));
-    assert!(matches!(
-        effects[..],
-        [Effect::Job(Job::Cluster(ClusterJob::Edit(EditJob::Renew { days: 90 })))]
-    ));
+    for (days, expected) in [("90", Validity::Days(90)), ("", Validity::AsLongAsCa)] {
+        let effects = enter(&mut answered(EditKind::Renew, days));
+        assert!(matches!(
+            effects[..],
+            [Effect::Job(Job::Cluster(ClusterJob::Edit(EditJob::Renew { validity })))]
+                if validity == expected
+        ));
+    }
 }
 
 #[test]

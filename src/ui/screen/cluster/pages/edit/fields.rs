@@ -220,11 +220,6 @@ fn suggestion(id: Control, cx: &Context, file: &ClusterFile) -> Option<String> {
         Control::Version => {
             cx.version().and_then(EtcdVersion::next_release).map(|next| next.to_string())
         }
-        Control::Days => {
-            // The suggestion must not shorten the certificates' life.
-            let days = cx.certificate_expiry().map_or(0, |(_, days_left)| days_left + 1);
-            Some(days.max(365).to_string())
-        }
         Control::Schedule => Some(policy().schedule.as_str().to_owned()),
         Control::Keep => Some(policy().keep.to_string()),
         _ => None,

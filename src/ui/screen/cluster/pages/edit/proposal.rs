@@ -16,6 +16,7 @@ use crate::{
     cluster::{backup::DEFAULT_DIR, etcd, file::edit::Edit, url_login},
     event::words::capitalize,
     logic::{machine_list::Machine, spec::Spec, steps::Request},
+    pki::Validity,
     ui::screen::{
         cluster::{
             Live,
@@ -59,7 +60,7 @@ pub(super) fn help(kind: EditKind, cx: &Context, live: &Live, file: &ClusterFile
         ),
         EditKind::Setting => setting_help(file),
         EditKind::Renew => format!(
-            "{}The new ones keep all names. The old files are renamed, with the date added.",
+            "{}The new ones keep all names, and last as long as their CA unless you type a number. The old files are renamed, with the date added.",
             findings::served_expiry(cx, live)
                 .or_else(|| cx.certificate_expiry())
                 .map(|(day, _)| format!("The current ones expire {day}. "))
@@ -171,17 +172,27 @@ fn change_schedule(fields: &Fields, file: &ClusterFile) -> Result<String, Mistak
 }
 
 fn renew(days: &str) -> Result<Proposal, Mistake> {
-    let Some(days) = days.parse().ok().filter(|days| (1..=MAX_DAYS).contains(days)) else {
-        return Err(Control::Days.mistake(format!("Type a number of days from 1 to {MAX_DAYS}.")));
+    let validity = match days.parse() {
+        Ok(days @ 1..=MAX_DAYS) => Validity::Days(days),
+        _ if days.is_empty() => Validity::default(),
+        _ => {
+            let message = format!("Type a number of days from 1 to {MAX_DAYS}.");
+            return Err(Control::Days.mistake(message));
+        }
     };
-    let jobs = vec![EditJob::Renew { days }];
+    let jobs = vec![EditJob::Renew { validity }];
     Ok(Proposal::Edit { jobs, request: Box::default(), warnings: Vec::new() })
 }
 
 /// Describes the result of a certificate renewal, which has no diff to show. `None` for all other
 /// edits.
 pub(super) fn outcome(jobs: &[EditJob], cx: &Context) -> Option<String> {
-    let [EditJob::Renew { days }] = jobs else { return None };
+    let [EditJob::Renew { validity }] = jobs else { return None };
+    let Validity::Days(days) = validity else {
+        return Some(
+            "The new certificates last as long as their CA. No member restarts.".to_owned(),
+        );
+    };
     let end = cx.timestamp().checked_add(SignedDuration::from_hours(i64::from(*days) * 24)).ok()?;
     let day = cx.local_time(end, TimeStyle::DayAndYear);
     Some(format!("The new certificates expire {day}. No member restarts."))

@@ -10,7 +10,7 @@ use crate::ui::screen::{
 };
 
 const ENTRIES: [(Origin, &str, &str); 5] = [
-    (Origin::NewCa, "Create a new CA", "quorate issues them, for one year"),
+    (Origin::NewCa, "Create a new CA", "quorate issues them, for ten years"),
     (Origin::Files, "Use my files", "a folder here, or on one of the machines"),
     (Origin::CompanyCa, "Ask my company's CA", "quorate writes the requests and the email"),
     (Origin::Nodes, "See what was found", "the certificates on the machines"),
