@@ -22,7 +22,6 @@ pub mod parse;
 pub mod pem;
 pub mod request;
 pub(crate) mod root_user;
-#[expect(clippy::disallowed_methods, reason = "writes certificates and keys")]
 pub mod set;
 pub mod sort;
 pub(crate) mod trust;

@@ -5,6 +5,8 @@
 mod habits;
 #[path = "shared/isolation.rs"]
 mod isolation;
+#[path = "cli/kills.rs"]
+mod kills;
 
 use std::{
     env, fs, net::TcpListener, os::unix::fs::PermissionsExt, process::Command, time::Duration,
@@ -113,6 +115,27 @@ fn a_log_that_cannot_be_opened_is_a_usage_error() {
         "quorate: failed to open missing/log: No such file or directory (os error 2); set \
          QUORATE_LOG to a file you can write\n",
     );
+}
+
+#[test]
+fn a_certificate_lasts_as_long_as_its_ca_unless_days_are_given() {
+    let dir = cluster_folder();
+    let ends_with_ca =
+        |name| certificate(&dir, name).not_after() == certificate(&dir, "ca.pem").not_after();
+    assert!(ends_with_ca("kubernetes.pem"));
+
+    for (command, file) in [
+        ("certs renew", "kubernetes.pem"),
+        ("certs renew --new-ca", "root-user.pem"),
+        ("connect etcdctl --offline --renew --into app", "app/etcdctl-etcd-client.crt"),
+    ] {
+        quorate(&dir, "certs issue --root-user").assert().success();
+        assert!(ends_with_ca("root-user.pem"));
+        quorate(&dir, &format!("{command} --days 90")).assert().success();
+        assert!(!ends_with_ca(file), "{command}");
+        quorate(&dir, command).assert().success();
+        assert!(ends_with_ca(file), "{command}");
+    }
 }
 
 fn certificate(dir: &TempDir, name: &str) -> X509 {

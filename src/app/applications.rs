@@ -20,12 +20,13 @@ use super::{
     Exit, FailedTo, Result,
     certificates::{
         ca_key,
-        renewal::{Renewal, RenewalError, RenewedFiles},
+        renewal::{Renewal, RenewalError},
     },
     cluster_file::LoadedCluster,
     machines::ensure_readable,
 };
 use crate::{
+    base::file_set::{self, Replaced},
     base::input_file::real_path,
     cluster::{ClusterName, EtcdVersion, MemberName},
     logic::{
@@ -211,6 +212,7 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
     let now_unix = jiff::Timestamp::now().as_second();
 
     let Preparation { ports, earlier, folder, server_name } = prepare(loaded, &request)?;
+    file_set::finish(&folder);
     let Ports { members, has_certificate } = ports;
     let before = earlier.iter().find(|earlier| earlier.client == client);
 
@@ -312,7 +314,7 @@ fn has_auto_compaction(loaded: &LoadedCluster) -> bool {
 }
 
 /// Whether an application that has had its instructions gets new TLS files, and no new settings.
-fn is_renewal(before: &Connection, settings: &Settings<'_>, files: &RenewedFiles) -> bool {
+fn is_renewal(before: &Connection, settings: &Settings<'_>, files: &Replaced) -> bool {
     let is_written = |name: &str| files.written.iter().any(|path| path.ends_with(name));
     before.expires_unix.is_some()
         && !files.written.is_empty()
@@ -446,7 +448,7 @@ fn last_known_version(loaded: &LoadedCluster) -> Option<EtcdVersion> {
 }
 
 /// Writes all files, or leaves the folder as it was.
-fn write(folder: &Path, set: Set) -> Result<RenewedFiles> {
+fn write(folder: &Path, set: Set) -> Result<Replaced> {
     let is_new = !folder.exists();
     let written = fs::create_dir_all(folder)
         .map_err(RenewalError::from)

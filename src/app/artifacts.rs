@@ -11,10 +11,9 @@ use super::{
 };
 use crate::{
     base::{
-        atomic_file,
+        atomic_file, file_set,
         input_file::{self, FileKind},
         platform,
-        units::{TimeStyle, local_time},
     },
     cluster::url_login,
     logic::record::Record,
@@ -59,12 +58,8 @@ pub(crate) fn unused_path(path_of: impl Fn(&str) -> PathBuf) -> Option<PathBuf> 
 
 /// Appends a timestamp to a file's name, and returns the new path.
 pub(crate) fn move_aside(path: &Path) -> io::Result<PathBuf> {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let now = jiff::Zoned::now();
-    let date = local_time(now.timestamp(), now.offset(), TimeStyle::FileSuffix);
-    unused_path(|suffix| path.with_file_name(format!("{name}.{date}{suffix}")))
-        .ok_or_else(|| io::Error::other("too many files of that name and second"))
-        .and_then(|new_path| fs::rename(path, &new_path).map(|()| new_path))
+    let dated = file_set::dated_path(path)?;
+    fs::rename(path, &dated).map(|()| dated)
 }
 
 /// Returns the directory for a cluster's artifacts: the cluster file's directory if it is named

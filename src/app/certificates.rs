@@ -24,7 +24,7 @@ use self::{
 };
 use super::{Exit, FailedTo, Result, cluster_file::LoadedCluster, lock_file};
 use crate::{
-    base::input_file::real_path,
+    base::{file_set, input_file::real_path},
     cluster::{Member, TlsPaths, extra_name::ExtraName, url::Url},
     event::words::count,
     logic::findings::{Key, found, values},
@@ -115,6 +115,7 @@ pub(crate) fn issue(
 ) -> Result<IssuedFiles> {
     fs::create_dir_all(into).failed_to(format!("create {}", into.display()))?;
     let folder = real_path(into);
+    file_set::finish(&folder);
     let now = Timestamp::now().as_second();
 
     let ca = &loaded.cluster.tls.ca;

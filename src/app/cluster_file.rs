@@ -13,7 +13,10 @@ use super::{
     user_files::{near_match, parse_path},
 };
 use crate::{
-    base::input_file::{FileKind, read_text, real_path},
+    base::{
+        file_set,
+        input_file::{FileKind, read_text, real_path},
+    },
     cluster::{Cluster, Digest, Member, MemberName, file::FileError},
     logic::{script::quote, spec::Spec},
     runtime::{engine::vault::key_gaps::StandIns, history::known, practice},
@@ -229,7 +232,12 @@ fn resolve_path(text: &str) -> Result<PathBuf> {
 }
 
 pub(crate) fn read(path: &Path) -> Result<LoadedCluster> {
-    parse(path, &read_cluster_text(path)?)
+    let loaded = parse(path, &read_cluster_text(path)?)?;
+    // An interrupted renewal can leave a new certificate beside its old key.
+    for folder in loaded.cluster.tls.ca.parent().into_iter().chain([loaded.dir()]) {
+        file_set::finish(folder);
+    }
+    Ok(loaded)
 }
 
 pub(crate) fn read_cluster_text(path: &Path) -> Result<String> {

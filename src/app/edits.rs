@@ -11,7 +11,7 @@ use super::{
     FailedTo, Result,
     certificates::{
         self,
-        renewal::{self, Renewal, RenewalError, RenewedFiles},
+        renewal::{self, Renewal, RenewalError},
     },
     cluster_file::{self, LoadedCluster},
     kept_cluster,
@@ -22,6 +22,7 @@ use super::{
 use crate::{
     base::{
         atomic_file,
+        file_set::Replaced,
         input_file::{FileKind, read_text},
     },
     cluster::MemberName,
@@ -201,7 +202,7 @@ impl PendingEdits {
         let mut edits = self.lock();
         let mut renewed = Vec::new();
         if let Err(error) = self.write_files(&edits, &mut renewed) {
-            renewed.iter().rev().for_each(RenewedFiles::roll_back);
+            renewed.iter().rev().for_each(Replaced::roll_back);
             return Err(error);
         }
         *edits = Edits::default();
@@ -209,7 +210,7 @@ impl PendingEdits {
     }
 
     /// The cluster file comes last: after a crash, it names no member that lacks a certificate.
-    fn write_files(&self, edits: &Edits, renewed: &mut Vec<RenewedFiles>) -> Result<()> {
+    fn write_files(&self, edits: &Edits, renewed: &mut Vec<Replaced>) -> Result<()> {
         let file = &self.file;
         if self.is_outdated(edits) {
             return Err(EditError::ChangedAfterPlan(file.clone()).into());

@@ -86,7 +86,7 @@ fn or_fsync(full_sync: io::Result<()>, file: &File) -> io::Result<()> {
 }
 
 /// Makes a rename durable. Best effort, since not every directory can be opened or synced.
-fn sync_parent(path: &Path) {
+pub(super) fn sync_parent(path: &Path) {
     let _ = File::open(parent(path)).and_then(|dir| sync(&dir));
 }
 

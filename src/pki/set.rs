@@ -1,10 +1,8 @@
 //! Issues and writes a set of CA, certificate and key files, with the lab's file names.
 
 use std::{
-    fs::{self, OpenOptions},
-    io::{self, Write},
+    io,
     net::{IpAddr, Ipv4Addr, Ipv6Addr},
-    os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
 };
 
@@ -15,7 +13,10 @@ use super::{
     Validity, files,
     issue::{Authority, IssueError, Pair, Subject},
 };
-use crate::cluster::{Cluster, Member, Secret};
+use crate::{
+    base::file_set::{self, FileError, NewFile, Replaced},
+    cluster::{Cluster, Member, Secret},
+};
 
 /// Whether members share one certificate, as in the lab, or each get their own, as etcd recommends
 /// (op-guide/security.md).
@@ -150,34 +151,28 @@ impl Set {
         public.chain(private).all(|(name, pem)| file_matches(dir, name, pem))
     }
 
-    /// Writes all files to `dir`, creating keys with mode 0600. On failure, removes the files it
-    /// created, because a partial set is useless.
+    /// Writes all files to `dir`, or none, and creates keys with mode 0600.
     ///
     /// # Errors
-    /// If a file cannot be written. If one already exists, nothing is written.
+    /// If a file cannot be written, or already exists.
     pub fn write_set(&self, dir: &Path) -> Result<Vec<PathBuf>, WriteError> {
-        let public = self.public.iter().map(|(name, pem)| (name, pem.as_slice(), 0o644));
-        let private = self.private.iter().map(|(name, key)| (name, key.reveal(), 0o600));
-        let files: Vec<_> =
-            public.chain(private).map(|(name, pem, mode)| (dir.join(name), pem, mode)).collect();
-        if let Some((path, ..)) = files.iter().find(|(path, ..)| path.symlink_metadata().is_ok()) {
-            return Err(WriteError::Exists(path.clone()));
+        file_set::finish(dir);
+        let mut paths = self.names().map(|name| dir.join(name));
+        if let Some(path) = paths.find(|path| path.symlink_metadata().is_ok()) {
+            return Err(WriteError::Exists(path));
         }
+        Ok(self.replace_in(dir)?.written)
+    }
 
-        let mut written = Vec::new();
-        for (path, pem, mode) in files {
-            if let Err(error) = write_new(&path, pem, mode, &mut written) {
-                for path in &written {
-                    // Ignore cleanup errors, and report the original one.
-                    let _ = fs::remove_file(path);
-                }
-                return Err(match error.kind() {
-                    io::ErrorKind::AlreadyExists => WriteError::Exists(path),
-                    _ => WriteError::Io { path, source: error },
-                });
-            }
-        }
-        Ok(written)
+    /// Like [`Self::write_set`], but the files that are in the way get a dated name.
+    pub(crate) fn replace_in(&self, dir: &Path) -> Result<Replaced, WriteError> {
+        let public =
+            self.public.iter().map(|(name, content)| NewFile { name, content, mode: 0o644 });
+        let private = self.private.iter();
+        let private =
+            private.map(|(name, key)| NewFile { name, content: key.reveal(), mode: 0o600 });
+        file_set::replace(dir, &public.chain(private).collect::<Vec<_>>())
+            .map_err(|FileError { path, source }| WriteError::Io { path, source })
     }
 }
 
@@ -185,16 +180,9 @@ fn file_matches(dir: &Path, name: &str, pem: &[u8]) -> bool {
     files::read(&dir.join(name)).is_ok_and(|existing| Zeroizing::new(existing).as_slice() == pem)
 }
 
-fn write_new(path: &Path, pem: &[u8], mode: u32, written: &mut Vec<PathBuf>) -> io::Result<()> {
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(path)?;
-    written.push(path.to_owned());
-    file.write_all(pem)?;
-    crate::base::atomic_file::sync(&file)
-}
-
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt;
+    use std::{fs, os::unix::fs::PermissionsExt};
 
     use super::*;
     use crate::cluster::file::tests::lab;

@@ -7,6 +7,7 @@ use std::{
 
 use crate::{
     app::{artifacts::move_aside, cluster_file::LoadedCluster, copied_folder},
+    base::file_set::{self, Replaced},
     cluster::{Cluster, ClusterName, Member, MemberName, Secret},
     pki::{
         Authority, BadAuthority, Set, Validity, WriteError,
@@ -44,17 +45,10 @@ pub(crate) struct Renewal {
     set: Set,
 }
 
-/// The files that a renewal has changed.
-#[derive(Default)]
-pub(crate) struct RenewedFiles {
-    pub written: Vec<PathBuf>,
-    /// The dated name of each old file, and its former name.
-    renamed: Vec<(PathBuf, PathBuf)>,
-}
-
 impl Renewal {
     /// The files of `set` that `folder` lacks, or has with other content.
     pub(crate) fn of(folder: &Path, set: Set) -> Self {
+        file_set::finish(folder);
         Self { folder: folder.to_owned(), set: set.missing_in(folder) }
     }
 
@@ -63,17 +57,8 @@ impl Renewal {
         self.set.content_at(&self.folder, path)
     }
 
-    /// Moves the old files aside, and writes the new ones. On failure, the old ones are back.
-    pub(crate) fn write(&self) -> Result<RenewedFiles> {
-        let mut files = RenewedFiles::default();
-        if let Err(error) = self.replace(&mut files) {
-            files.roll_back();
-            return Err(error);
-        }
-        Ok(files)
-    }
-
-    fn replace(&self, files: &mut RenewedFiles) -> Result<()> {
+    /// Writes the new files, and keeps the old ones under a dated name. On failure, nothing is changed.
+    pub(crate) fn write(&self) -> Result<Replaced> {
         let Self { folder, set } = self;
         fs::create_dir_all(folder)?;
         gitignore::cover_keys(folder, set.keys())?;
@@ -85,28 +70,8 @@ impl Renewal {
 
         for path in set.names().map(|name| folder.join(name)) {
             fs::create_dir_all(path.parent().unwrap_or(folder))?;
-            if path.exists() {
-                files.renamed.push((move_aside(&path)?, path));
-            }
         }
-        files.written = set.write_set(folder)?;
-        Ok(())
-    }
-}
-
-impl RenewedFiles {
-    /// The dated names of the old files.
-    pub(crate) fn moved_aside(&self) -> Vec<PathBuf> {
-        self.renamed.iter().map(|(dated, _)| dated.clone()).collect()
-    }
-
-    /// Deletes the new files, which must not be in use yet, and restores the old ones.
-    pub(crate) fn roll_back(&self) {
-        let removed = self.written.iter().map(fs::remove_file);
-        let restored = self.renamed.iter().map(|(dated, path)| fs::rename(dated, path));
-        for error in removed.chain(restored).filter_map(Result::err) {
-            tracing::warn!(%error, "failed to restore a certificate");
-        }
+        Ok(set.replace_in(folder)?)
     }
 }
 

@@ -8,7 +8,7 @@ use std::{
 use super::{Discovery, ImportError};
 use crate::{
     base::{
-        atomic_file,
+        atomic_file, file_set,
         input_file::{self, FileKind},
     },
     pki::gitignore,
@@ -53,6 +53,7 @@ pub fn save(
     };
     fs::create_dir_all(dir).map_err(failed(dir))?;
     gitignore::cover_keys(dir, set.keys()).map_err(failed(dir))?;
+    file_set::finish(dir);
     set.missing_in(dir).write_set(dir)?;
 
     // Without the lock, the file could be mistaken for a new cluster, so the file comes last.

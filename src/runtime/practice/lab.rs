@@ -13,7 +13,10 @@ use super::{
     machine::Machine,
 };
 use crate::{
-    base::input_file::{self, FileKind},
+    base::{
+        file_set,
+        input_file::{self, FileKind},
+    },
     cluster::{
         Address, Cluster, Etcd, EtcdVersion, Login, Member, TlsPaths, etcd::Source, file,
         url_login::SplitUrl,
@@ -80,6 +83,7 @@ fn issue_certificates(lab_dir: &LabDir, cluster: &Cluster) -> Result<(), Error> 
         .map_err(|e| certificate_error(&e))?;
 
     // Certificates without a cluster file are unused leftovers of an interrupted call.
+    file_set::finish(lab_dir.dir());
     for name in CERTIFICATES {
         remove(&lab_dir.file(name))?;
     }
