@@ -248,8 +248,18 @@ fn add_changes(scripts: &mut Scripts, node: &NodeContext<'_>) {
         members::remove(&host, MemberId(1), MemberId(2), "b"),
         members::update_peer_url(&host, MemberId(2), "b", &member.address.peer_url()),
         members::disarm(&host),
-        members::disable(member.clone(), MemberId(2), ClusterId(1)),
     ]);
+
+    let (name, address) = (member.name.clone(), member.address);
+    let leaving = quorate::logic::survey::records::Departure {
+        cluster: ClusterId(1),
+        id: MemberId(2),
+        name,
+        address,
+    };
+    let removal = members::remove(&host, MemberId(1), MemberId(2), "b");
+    scripts.add_tasks(members::departure::around(removal, &host, &leaving, &[].into()));
+    scripts.add_tasks([members::departure::forget(node, &leaving)]);
 }
 
 fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {

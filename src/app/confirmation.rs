@@ -116,7 +116,7 @@ impl Confirmation {
                 "Reset the cluster?",
                 &*format!(
                     "This stops etcd on all {nodes} nodes of {name}, and moves its data and files \
-                     aside."
+                     aside. The private keys that quorate has installed there are deleted."
                 ),
                 "reset",
             ),

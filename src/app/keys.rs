@@ -1,5 +1,6 @@
 //! Finds the keys that a copy of a cluster's folder lacks, such as a git clone.
 
+pub(crate) mod folder;
 pub(crate) mod ignore;
 pub(crate) mod previous;
 pub(crate) mod search;

@@ -79,7 +79,7 @@ pub(crate) fn open_renewed_vault(
     loaded: &LoadedCluster,
     renewals: &[Renewal],
 ) -> Result<Arc<Vault>> {
-    let vault = read_certificates(loaded, renewals)?;
+    let vault = read_certificates(loaded, renewals)?.with_folder_keys(keys::folder::read(loaded));
     Ok(Arc::new(vault.with_archives().map_err(LaunchError::Release)?))
 }
 

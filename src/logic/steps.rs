@@ -17,6 +17,7 @@ pub mod members;
 mod node_files;
 pub mod node_lock;
 pub mod preflight;
+pub mod private_keys;
 pub(crate) mod recover;
 pub mod request;
 pub mod reset;

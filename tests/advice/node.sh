@@ -111,3 +111,6 @@ fill_backup_folder() {
   mount -t tmpfs -o size=16m tmpfs /var/backups/etcd
   fallocate -l 16M /var/backups/etcd/filler
 }
+
+# Lists the private keys in the places that quorate writes to.
+private_keys() { grep -rls 'PRIVATE KEY' /etc/etcd /var/lib/quorate-* | sort; }

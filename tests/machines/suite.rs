@@ -421,7 +421,7 @@ fn setup() -> Vec<Test> {
         release::nodes_without_a_ca_bundle_are_upgraded_from_the_default_source => cluster(3),
         release::the_ca_bundle_waits_for_apts_lock_and_does_not_blame_it => bare(3),
         release::an_upstream_release_comes_back_after_every_crash_and_is_undone => bare(3).on(Trixie),
-        reset::promise_4_nothing_is_deleted_reset_moves_aside_and_up_is_healthy_again => cluster(3).gate(),
+        reset::promise_4_no_data_is_deleted_reset_moves_aside_and_up_is_healthy_again => cluster(3).gate(),
         saved_plan::a_saved_plan_runs_only_on_unchanged_machines => installed(3).gate(),
         script::promise_1_the_exported_script_has_the_same_commands_and_makes_the_same_cluster => bare(3).gate(),
     }

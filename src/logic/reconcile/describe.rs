@@ -17,7 +17,7 @@ use crate::{
             formatter::PlanFormatter,
         },
         record::change::{Cost, Difference, PlannedChange, Subject},
-        steps::{SurveyedNode, backup::v2::V2Api, configure::kept},
+        steps::{SurveyedNode, backup::v2::V2Api, configure::kept, private_keys},
         survey::Facts,
     },
 };
@@ -200,8 +200,9 @@ fn membership(cluster: &Cluster, surveys: &Surveys, change: &Change) -> Vec<Diff
     if let Some(entry) = removed_entry(surveys, change) {
         let url = entry.peer_urls.first().cloned();
         let mut differences = vec![Difference::new(Subject::Member, url, None)];
-        if round::former_member(cluster, entry).is_some() {
-            differences.push(Difference::new(Subject::FormerMember, None, None));
+        if round::former_address(cluster, entry).is_some() {
+            let keys = private_keys::names(surveys.values().map(|node| &node.facts));
+            differences.push(Difference::new(Subject::FormerMember, Some(keys), None));
         }
         return differences;
     }
@@ -298,6 +299,7 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Finding
         }
     }
 
+    costs.extend(machines_without_address(assessment, plan));
     costs.extend(restore::login_costs(assessment, plan));
     costs.extend(plan.changes.iter().flat_map(|change| restore::costs(assessment, change)));
     costs.extend(firewall::cost(assessment, plan));
@@ -306,6 +308,24 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Finding
         costs.push(found(Key::HISTORY_DISCARDED, None, values!()));
     }
     decide(costs, Occasion::Review)
+}
+
+/// The members that leave, and whose machines quorate cannot log in to.
+fn machines_without_address(assessment: &Assessment, plan: &Plan) -> Vec<Diagnosis> {
+    let leaves = |entry: &&KnownMember| {
+        plan.changes
+            .iter()
+            .any(|change| change.kind == ChangeKind::Remove && change.about == Some(entry.id))
+    };
+    let extra = assessment.existing.iter().flat_map(|existing| existing.extra_members());
+    let unknown = extra.filter(leaves).filter(|entry| round::listed_address(entry).is_none());
+    unknown
+        .map(|entry| {
+            let reason = "the member list has no IP address for it";
+            let values = values!(member = entry.peer_urls.join(" "), reason = reason);
+            found(Key::FORMER_MEMBER_ENABLED, None, values)
+        })
+        .collect()
 }
 
 /// The state in which an unfinished run leaves the cluster, from a fresh observation.

@@ -290,6 +290,7 @@ pub(super) fn corrective_action(task: &TaskId) -> Option<Action> {
         (Step::Configure, task_name::SETTINGS) => Action::WriteMemberSettings,
         (Step::Configure, task_name::BACKUP_SCHEDULE) => Action::ScheduleBackups,
         (Step::Configure, task_name::LEFTOVERS) => Action::RemoveLeftovers,
+        (Step::Configure, name) if task_name::is_departure(name) => Action::RemoveLeftovers,
         (Step::Start, task_name::ENABLED) => Action::Enable,
         _ => return None,
     })

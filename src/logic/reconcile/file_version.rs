@@ -45,6 +45,7 @@ impl FileVersion {
                 root_user,
                 key: _,
                 archives: _,
+                folder_keys: _,
             } = files;
             lines.extend(cluster.member(name).map(|member| format!("{name} {}", member.address)));
             lines.extend(client_address.map(|address| format!("clients {address}")));

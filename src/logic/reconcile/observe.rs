@@ -731,6 +731,7 @@ fn needs_housekeeping(facts: &Facts, inputs: &NodeInputs) -> bool {
 
 fn is_housekeeping(task: &TaskId) -> bool {
     [task_name::BACKUP_SCHEDULE, task_name::LEFTOVERS].contains(&task.name.as_str())
+        || task_name::is_departure(&task.name)
 }
 
 /// A halted member that runs again may have stored a write since.

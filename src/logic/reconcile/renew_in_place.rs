@@ -13,6 +13,7 @@ use crate::{
         steps::{
             NodeContext,
             files::{DURABLE, probe_content},
+            private_keys,
         },
     },
 };
@@ -36,6 +37,9 @@ pub(super) fn task(node: &NodeContext<'_>) -> Option<Task> {
         .flag("has_new_ca", has_new_ca)
         .include(DURABLE)
         .include(include_str!("renew_in_place.sh"));
+    for path in paths("KEY_FILE") {
+        change = change.include(private_keys::record(&node.files.key, &quote(&path)));
+    }
     for (paths, content) in &files {
         let words = paths.iter().map(|path| quote(path)).join(" ");
         change = change.line(format!("stage {words} {}", here_doc(content)));

@@ -21,6 +21,7 @@ use crate::{
             configure::{data_dir, env_file},
             files::{cat, probe_content},
             install::{drop_in, tarball},
+            private_keys,
             start::{self, restart_guard},
             switch::file_functions,
         },
@@ -79,7 +80,11 @@ fn takeover_files(node: &NodeContext<'_>) -> Vec<StagedFile> {
     let mut files = vec![
         stage_public(CERT, &node.files.cert),
         stage(KEY, |new| {
-            cat(&key, new).line(format!("chgrp etcd {new}")).line(format!("chmod 0640 {new}"))
+            Script::builder()
+                .include(private_keys::record(&node.files.key, KEY))
+                .include(cat(&key, new))
+                .line(format!("chgrp etcd {new}"))
+                .line(format!("chmod 0640 {new}"))
         }),
         stage(&format!("{LOCAL_UNIT_PATH}.d"), |new| takeover::drop_ins(node.facts, new)),
     ];

@@ -8,16 +8,17 @@ use super::{
     restore,
 };
 use crate::{
-    cluster::{Address, Cluster, Login, Member, MemberId, MemberName},
+    cluster::{Address, Cluster, ClusterId, Member, MemberId, MemberName},
     event::observation::KnownMember,
     logic::{
         plan::{Action, CaStage, Change, ChangeKind, Round, Scope},
         script::Task,
         steps::{
             Assignment, ExistingCluster, Role, SurveyedNode,
-            members::{self, Host},
+            members::{self, Host, departure},
+            private_keys,
         },
-        survey::Facts,
+        survey::{Facts, records::Departure},
     },
 };
 
@@ -40,7 +41,7 @@ pub fn assignments(
     if is_request(round) {
         let existing = assessment.existing.as_ref()?;
         let (host, host_id) = choose_host(cluster, existing, surveys, change)?;
-        let request = request_tasks(&host, host_id, existing, change)?;
+        let request = request_tasks(&host, host_id, existing, surveys, change)?;
         return Some([(host.member.name.clone(), Assignment { request, ..shared })].into());
     }
 
@@ -120,13 +121,21 @@ fn records_file(round: &Round, scope: Scope) -> bool {
     is_last || replaces_values
 }
 
-/// The member that an entry of the member list describes, if it has ever run and its machine is not
-/// in the file.
-pub(super) fn former_member(cluster: &Cluster, entry: &KnownMember) -> Option<Member> {
-    let address = entry.peer_urls.iter().find_map(|url| Address::in_url(url))?;
-    let name = entry.name.parse().ok()?;
-    let is_outside = cluster.members.iter().all(|member| member.address != address);
-    is_outside.then(|| Member { name, address, login: Login::default(), ssh_host: None })
+/// The address of an entry of the member list, if it has one besides host names.
+pub(super) fn listed_address(entry: &KnownMember) -> Option<Address> {
+    entry.peer_urls.iter().find_map(|url| Address::in_url(url))
+}
+
+/// The address of an entry's machine, if that machine is not in the file.
+pub(super) fn former_address(cluster: &Cluster, entry: &KnownMember) -> Option<Address> {
+    listed_address(entry)
+        .filter(|address| cluster.members.iter().all(|member| member.address != *address))
+}
+
+/// A member that has never started has no name, but its machine may have the keys already.
+fn departure_of(cluster: &Cluster, id: ClusterId, entry: &KnownMember) -> Option<Departure> {
+    let name = entry.name.parse().or_else(|_| format!("member-{}", entry.id).parse()).ok()?;
+    Some(Departure { cluster: id, id: entry.id, name, address: former_address(cluster, entry)? })
 }
 
 /// The ID of the member whose data the node has.
@@ -205,11 +214,14 @@ fn request_tasks(
     host: &Host<'_>,
     host_id: MemberId,
     existing: &ExistingCluster,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
     change: &Change,
 ) -> Option<Vec<Task>> {
     let subject = subject(host.cluster, change);
     let task = match change.kind {
-        ChangeKind::Remove => return Some(removal_tasks(host, host_id, existing, change.about?)),
+        ChangeKind::Remove => {
+            return Some(removal_tasks(host, host_id, existing, surveys, change.about?));
+        }
         ChangeKind::JoinAsLearner | ChangeKind::JoinAsVoter => members::add(host, subject?),
         ChangeKind::Promote => {
             let name = &subject?.name;
@@ -232,11 +244,12 @@ fn request_tasks(
     Some(vec![task])
 }
 
-/// The tasks that remove the member `id`, and disable its etcd if its machine has left the file.
+/// The tasks that remove the member `id`, and clear its machine if that has left the file.
 fn removal_tasks(
     host: &Host<'_>,
     host_id: MemberId,
     existing: &ExistingCluster,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
     id: MemberId,
 ) -> Vec<Task> {
     let entry = find_entry(existing, id);
@@ -245,9 +258,15 @@ fn removal_tasks(
         _ => format!("member {id}"),
     };
 
-    let mut tasks = vec![members::remove(host, host_id, id, &name)];
-    if let Some(former) = entry.and_then(|entry| former_member(host.cluster, entry)) {
-        tasks.push(members::disable(former, id, existing.id));
-    }
-    tasks
+    let removal = members::remove(host, host_id, id, &name);
+    let Some(leaving) = entry.and_then(|entry| departure_of(host.cluster, existing.id, entry))
+    else {
+        return vec![removal];
+    };
+
+    let staying = surveys
+        .iter()
+        .filter(|(name, _)| member_id(existing, name).is_some_and(|other| other != id));
+    let on_members = staying.flat_map(|(_, node)| private_keys::in_use(&node.facts)).cloned();
+    departure::around(removal, host, &leaving, &on_members.collect()).into()
 }

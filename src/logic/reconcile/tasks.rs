@@ -18,6 +18,7 @@ use crate::{
             configure::{self, data_dir, etcdctl_profile},
             defragment, firewall,
             install::{self, tarball},
+            members::departure,
             recover, start,
             start_over::Teardown,
         },
@@ -86,6 +87,9 @@ pub fn probes(node: &NodeContext<'_>) -> Vec<Task> {
     let repairs =
         Step::BOOTSTRAP.into_iter().flat_map(|step| assigned_tasks(step, &assignment, node));
     let inputs = NodeInputs { assignment: Some(assignment.clone()), ..node.inputs.clone() };
+    // The member list is not known yet, so the probes of departures ask for it themselves.
+    let departures = node.facts.departures.iter().map(|noted| departure::forget(node, noted));
+    let repairs = repairs.filter(|task| task.former_member.is_none()).chain(departures);
     repairs.chain([start::start_etcd(&NodeContext { inputs: &inputs, ..*node })]).collect()
 }
 
@@ -114,7 +118,7 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         Action::Install | Action::InstallTools => install::tasks(node),
 
         Action::ScheduleBackups => schedule::task(node).into_iter().collect(),
-        Action::RemoveLeftovers => data_dir::remove_leftovers(node.facts).into_iter().collect(),
+        Action::RemoveLeftovers => leftover_tasks(node),
         Action::SaveSnapshot if node.facts.needs_tls_move() => vec![tls_move::back_up(node)],
         Action::SaveSnapshot => vec![save::before_upgrade(node)],
         Action::StageRestore => {
@@ -194,6 +198,11 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         | Action::UpdateToPlaceholder
         | Action::Disarm => assignment.request.clone(),
     }
+}
+
+/// The tasks that clean up after an interrupted run.
+fn leftover_tasks(node: &NodeContext<'_>) -> Vec<Task> {
+    data_dir::remove_leftovers(node.facts).into_iter().chain(departure::resume(node)).collect()
 }
 
 /// The action that runs a task of the step Certificates. `None`: the file stays, at least until the

@@ -91,7 +91,8 @@ pub enum Subject {
     OldData,
     /// An entry of the member list. The values are its peer URL.
     Member,
-    /// etcd and its backup timer on the machine of a member that leaves.
+    /// etcd and its backup timer on the machine of a member that leaves. The old value lists the
+    /// private keys that are deleted there, except in older logs.
     FormerMember,
     /// A firewall rule for ports 2379 and 2380. The values are its source.
     FirewallMember,
@@ -237,7 +238,13 @@ impl Difference {
             Subject::OldData => write!(f, "renames the data in {old}"),
             Subject::Member if self.new.is_none() => write!(f, "removes {old}"),
             Subject::Member => write!(f, "adds {new}"),
-            Subject::FormerMember => f.write_str("disables etcd and its backup timer there"),
+            Subject::FormerMember if self.old.is_none() => {
+                f.write_str("disables etcd and its backup timer there")
+            }
+            Subject::FormerMember => write!(
+                f,
+                "disables etcd and its backup timer there, and deletes quorate's copies of {old}"
+            ),
             Subject::FirewallMember if self.new.is_none() => {
                 write!(f, "closes 2379 and 2380 to {old}")
             }

@@ -664,11 +664,15 @@ fn member_label(member: KnownMember) -> String {
     if member.name.is_empty() { member.peer_urls.join(" ") } else { member.name }
 }
 
+const FORMER_KEYS: &str = "the private keys that quorate has installed on a machine that leaves";
+
 /// What removing a difference deletes, rather than moves aside.
 fn deletion(difference: &Difference) -> Option<&'static str> {
     match (&difference.subject, &difference.cost) {
         (_, Some(Cost::DeletesBackups(_))) => Some("the oldest backups, at the next scheduled one"),
         (Subject::Package, _) => Some("etcd's package"),
+        (Subject::FormerMember, _) => Some(FORMER_KEYS),
+        (Subject::Task { task }, _) if task_name::is_departure(&task.name) => Some(FORMER_KEYS),
         (Subject::Task { task }, _) if task.name == task_name::LEFTOVERS => {
             Some("what an interrupted run has left")
         }

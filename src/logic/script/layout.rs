@@ -85,6 +85,8 @@ pub const MIN_FREE_KIB: u64 = 300 << 10;
 pub const STATE_DIR: &str = "/var/lib/quorate-node";
 /// A second name for the state directory's `applied`, under which any user can read it.
 pub const APPLIED_RECORD: &str = "/var/lib/quorate-applied";
+/// Lists the private keys that quorate has installed. It is older than the state directory.
+pub const KEY_LEDGER: &str = "/var/lib/quorate-keys";
 /// Lists an earlier attempt's data directories, from its stop until they are renamed.
 pub const ATTEMPT_NOTE: &str = "/var/lib/quorate-node/attempt";
 

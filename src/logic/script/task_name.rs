@@ -104,12 +104,15 @@ pub const PROMOTE: &str = "promote";
 pub const REMOVE: &str = "remove";
 pub const ADDRESS: &str = "address";
 pub const DISABLE: &str = "disable";
+/// Ends the note of a member that leaves. Followed by its ID.
+pub const DEPARTURE: &str = "departure";
 pub const COMPACT: &str = "compact";
 pub const DISARM: &str = "disarm";
 
 // Reset. A restore by hand also has `STOPPED`.
 pub const STOPPED: &str = "stopped";
 pub const DISABLED: &str = "disabled";
+pub const PRIVATE_KEYS: &str = "private-keys";
 pub const DATA: &str = "data";
 pub const PACKAGE_DATA: &str = "package-data";
 pub const STATE: &str = "state";
@@ -147,6 +150,10 @@ pub fn earns_credit(task: &TaskId) -> bool {
 /// The name of a task that exists once for each member or package, such as `add-icc-etcd-6`.
 pub fn with_target(verb: &str, target: impl Display) -> String {
     format!("{verb}-{target}")
+}
+
+pub fn is_departure(name: &str) -> bool {
+    verb(name) == DEPARTURE
 }
 
 /// The verb of a name from [`with_target`], or all of a name that has no target.

@@ -8,6 +8,7 @@ use super::{
     files::{
         DURABLE, ExpectedFile, back_up_existing, cat, temp_path, write_atomically, write_temp_file,
     },
+    private_keys,
 };
 use crate::{
     event::Step,
@@ -15,7 +16,8 @@ use crate::{
         script::{
             LocalFile, Script, Task,
             layout::{
-                CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY,
+                CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, KEY_LEDGER, ROOT_USER_CERT,
+                ROOT_USER_KEY,
             },
             move_aside, task_name,
         },
@@ -81,6 +83,7 @@ fn replace_pair(node: &NodeContext<'_>) -> Task {
     let key_line = format!("{}\n", node.files.key.placeholder());
     let change = Script::builder()
         .line("set -e")
+        .include(private_keys::record(&node.files.key, KEY))
         .include(write_temp_file(CERT, "root:root", "0644", |temp| cat(&node.files.cert, temp)))
         .include(write_temp_file(KEY, "root:etcd", "0640", |temp| cat(&key_line, temp)))
         .include(DURABLE)
@@ -90,7 +93,7 @@ fn replace_pair(node: &NodeContext<'_>) -> Task {
         .line(format!("flush {} {}", temp_path(CERT), temp_path(KEY)))
         .line(format!("mv -f {} {CERT}", temp_path(CERT)))
         .line(format!("mv -f {} {KEY}", temp_path(KEY)))
-        .line("flush /etc/etcd");
+        .line(format!("flush /etc/etcd {KEY_LEDGER}"));
 
     Task::new(
         Step::Certificates,
@@ -115,7 +118,11 @@ fn copy_command(path: &str, mode: &str) -> String {
 fn private_file(step: Step, name: &str, path: &str, key: &LocalFile, facts: &Facts) -> Task {
     let expected = ExpectedFile::private(path, &key.digest);
     let line = format!("{}\n", key.placeholder());
-    let mut change = write_atomically(path, "root:root", "0600", facts, |temp| cat(&line, temp));
+    let write = |temp: &str| {
+        Script::builder().include(private_keys::record(key, path)).include(cat(&line, temp))
+    };
+    let mut change = write_atomically(path, "root:root", "0600", facts, write)
+        .line(format!("fsync {KEY_LEDGER}"));
     if facts.has_file(path) {
         // The dated copy has the old mode, which may be why the key is written again.
         change = change.line(format!("chmod o= {path}.[0-9]*"));

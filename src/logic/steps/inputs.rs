@@ -10,6 +10,7 @@ use crate::{
             configure::env_file,
             firewall::FirewallPlan,
             install::{peer_copy::PeerCopy, tarball::RelayedArchive},
+            private_keys::FolderKeys,
         },
         survey::{
             Facts,
@@ -25,6 +26,7 @@ pub struct NodeInputs {
     pub etcd: Arc<Etcd>,
     /// The member's `client_address` in the cluster file.
     pub client_address: Option<Address>,
+    pub folder_keys: Arc<FolderKeys>,
     pub request: Arc<Request>,
     /// The user agreed to move conflicting data and files aside.
     pub may_move_aside: bool,
@@ -57,6 +59,7 @@ impl NodeInputs {
         // Without `..`, a new field does not compile until it is passed on to the settings, or left out here.
         let NodeFiles {
             client_address,
+            folder_keys,
             ca: _,
             cert: _,
             key: _,
@@ -65,7 +68,7 @@ impl NodeInputs {
             client: _,
             root_user: _,
         } = files;
-        Self { client_address: *client_address, ..self }
+        Self { client_address: *client_address, folder_keys: Arc::clone(folder_keys), ..self }
     }
 
     /// Renames the settings that quorate chose to their spelling in `version`. A member that
@@ -117,7 +120,7 @@ impl NodeInputs {
     }
 
     /// Whether the existing cluster has removed that member.
-    fn is_removed(&self, id: MemberId) -> bool {
+    pub(crate) fn is_removed(&self, id: MemberId) -> bool {
         let members = self.existing.as_ref().and_then(|existing| existing.members.as_ref());
         members.is_some_and(|members| !members.iter().any(|member| member.id == id))
     }

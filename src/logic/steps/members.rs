@@ -2,17 +2,18 @@
 //!
 //! The scripts check the quorum themselves, right before the change.
 
+pub mod departure;
 pub(crate) mod quorum_check;
 
 use std::time::Duration;
 
 use super::NodeInputs;
 use crate::{
-    cluster::{Address, Cluster, ClusterId, EtcdVersion, Member, MemberId, PEER_PORT},
+    cluster::{Address, Cluster, EtcdVersion, Member, MemberId, PEER_PORT},
     event::Step,
     logic::{
         script::{Script, ScriptBuilder, Task, task_name},
-        survey::{Facts, settings::READ_SETTINGS, wal},
+        survey::Facts,
     },
 };
 
@@ -66,28 +67,6 @@ pub fn remove(host: &Host<'_>, host_id: MemberId, id: MemberId, name: &str) -> T
     let change = include_str!("members/remove.sh");
     host.task(&task_name::with_target(task_name::REMOVE, id), &title, variables, &probe, change)
         .with_command(format!("etcdctl member remove {id}"))
-}
-
-/// Disables etcd and its backup timer on the machine of a member that has left. Changes nothing
-/// unless that machine still has the member's data, or its settings and no data.
-pub fn disable(former: Member, id: MemberId, cluster: ClusterId) -> Task {
-    let probe = "! systemctl is-enabled -q etcd quorate-backup.timer 2>/dev/null || { echo 'etcd starts at boot'; exit 1; }";
-    let change = Script::builder()
-        .var("ids_hex", wal::ids_hex(id, cluster))
-        .var("peer_url", former.address.peer_url())
-        .include(READ_SETTINGS)
-        .include(include_str!("members/disable.sh"));
-    let title = format!("Disable etcd and its backup timer on {}", former.name);
-    let probe = Script::builder().line(probe);
-    let change = change.build().with_timeout(TIMEOUT);
-    let task = Task::new(
-        Step::Members,
-        &task_name::with_target(task_name::DISABLE, id),
-        &title,
-        probe.build(),
-        change,
-    );
-    Task { former_member: Some(former.into()), ..task }
 }
 
 /// Adds a member that has no data yet, as a learner if this etcd version supports learners.

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
+use super::private_keys::FolderKeys;
 use crate::{
     cluster::{Address, Digest, Etcd, MemberName},
     logic::{script::LocalFile, spec::Spec},
@@ -27,6 +28,7 @@ pub struct NodeFiles {
     pub client: Option<ClientFiles>,
     /// Present if the cluster's folder has a certificate for etcd's user root.
     pub root_user: Option<RootUserFiles>,
+    pub folder_keys: Arc<FolderKeys>,
 }
 
 /// The certificate and key of etcd's user root, with which a node's etcdctl and backups log in.
@@ -86,6 +88,7 @@ impl NodeFiles {
             archives: None,
             client,
             root_user: None,
+            folder_keys: Arc::default(),
         }
     }
 

@@ -1,7 +1,7 @@
-//! Undoes the setup: stops and disables etcd, and moves its data and files aside. Packages are
-//! removed only on request.
+//! Undoes the setup: stops and disables etcd, deletes the keys that quorate has installed, and moves
+//! the data and the other files aside. Packages are removed only on request.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use super::{
     NodeContext,
@@ -9,6 +9,7 @@ use super::{
     configure::{data_dir, env_file, etcdctl_profile},
     firewall,
     install::{apt, drop_in, tarball},
+    private_keys,
 };
 use crate::{
     event::Step,
@@ -41,8 +42,8 @@ const PACKAGE_DATA_DIR: &str = "/var/lib/etcd/default";
 /// an interrupted reset would look like a member that has lost its data.
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let unmask = apt::unmask_unit(STEP).with_resurvey();
-    let mut tasks =
-        vec![stop_etcd(), unmask, disable_etcd(), etcdctl_profile::reset(), remove_settings(node)];
+    let mut tasks = vec![stop_etcd(), unmask, disable_etcd(), delete_keys(node)];
+    tasks.extend([etcdctl_profile::reset(), remove_settings(node)]);
     tasks.extend([data_dir::reset(node.cluster), drop_in::reset(node.cluster, node.member)]);
 
     let files = [(task_name::KEY, KEY), (task_name::CERTIFICATE, CERT), (task_name::CA, CA)];
@@ -90,6 +91,19 @@ fn disable_etcd() -> Task {
         "Stop etcd from starting at boot",
         Script::new(probe),
         Script::new("systemctl disable etcd\n"),
+    )
+}
+
+/// Comes before any directory is renamed, and while the profile still shows who has set up the node.
+fn delete_keys(node: &NodeContext<'_>) -> Task {
+    let functions = private_keys::functions(&node.files.folder_keys, &BTreeSet::new());
+    let names = private_keys::names([node.facts]);
+    Task::new(
+        STEP,
+        task_name::PRIVATE_KEYS,
+        &format!("Delete quorate's copies of {names}"),
+        functions.clone().line("probe_keys").build(),
+        functions.line("delete_keys").build(),
     )
 }
 

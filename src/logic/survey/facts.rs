@@ -26,7 +26,9 @@ use crate::{
         script::{layout, quote},
         survey::{
             obstacles::{LocalUnit, Obstacles, Override},
-            records::{FileVersion, InstalledSchedule, ReplacedValue, RestoreRecord, TimerState},
+            records::{
+                Departure, FileVersion, InstalledSchedule, ReplacedValue, RestoreRecord, TimerState,
+            },
             route::Route,
             settings,
         },
@@ -140,6 +142,8 @@ pub struct Facts {
     pub replaced: Vec<ReplacedValue>,
     /// Temporary copies of the data that an interrupted restore or move has left.
     pub leftovers: Vec<String>,
+    /// The members that this node has begun to remove.
+    pub departures: Vec<Departure>,
     /// The last restore or recovery that replaced this node's data.
     pub restored: Option<RestoreRecord>,
     /// `None`: the node makes no scheduled backups.
@@ -434,6 +438,7 @@ impl Facts {
                 self.replaced = fields.iter().copied().filter_map(ReplacedValue::parse).collect();
             }
             ("leftover", _) => self.leftovers.push(rest.to_owned()),
+            ("departure", _) => self.departures.extend(Departure::parse(fields)),
             ("restored", _) => self.restored = serde_json::from_str(rest).ok(),
             ("backup", _) => self.backup_timer = TimerState::parse(rest),
             ("elsewhere", [log, dir @ ..]) => {

@@ -5,12 +5,47 @@ use std::{collections::BTreeSet, fmt};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    cluster::{ClusterId, Digest, MemberId, MemberName, Token, backup::AfterCommand},
+    cluster::{
+        Address, ClusterId, Digest, Login, Member, MemberId, MemberName, Token,
+        backup::AfterCommand,
+    },
     logic::script::{
         Script,
         layout::{EXAM_DIR, STATE_DIR},
     },
 };
+
+/// A member whose machine still has to lose its keys. Its one line is a stored format.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Departure {
+    pub cluster: ClusterId,
+    pub id: MemberId,
+    pub name: MemberName,
+    pub address: Address,
+}
+
+impl Departure {
+    pub(super) fn parse(fields: &[&str]) -> Option<Self> {
+        let [cluster, id, name, address] = fields else { return None };
+        Some(Self {
+            cluster: ClusterId(u64::from_str_radix(cluster, 16).ok()?),
+            id: MemberId(u64::from_str_radix(id, 16).ok()?),
+            name: name.parse().ok()?,
+            address: address.parse().ok()?,
+        })
+    }
+
+    pub(crate) fn member(&self) -> Member {
+        let Self { name, address, .. } = self.clone();
+        Member { name, address, login: Login::default(), ssh_host: None }
+    }
+}
+
+impl fmt::Display for Departure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {} {} {}", self.cluster, self.id, self.name, self.address)
+    }
+}
 
 /// What the records of all nodes together say about a cluster, without a full survey.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

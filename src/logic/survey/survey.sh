@@ -250,6 +250,9 @@ done </etc/fstab
 for f in "$data"/aside.restoring "$data"/aside.recovered.db "$data"/aside.moving "$state_dir"/restore.db; do
   [ ! -e "$f" ] || echo "leftover $f"
 done
+for f in "$state_dir"/departure-*; do
+  [ -r "$f" ] && read -r line <"$f" && echo "departure $line"
+done
 for f in applied replaced restored backup; do
   [ -r "$state_dir"/$f ] && read -r line <"$state_dir"/$f && printf '%s %s\n' $f "$line"
 done

@@ -31,7 +31,9 @@ use crate::{
         reconcile::folder_age::{FolderVersion, LastRun},
         script::{LocalFile, Script},
         spec::{ExtraName, Spec},
-        steps::{ClientFiles, NodeFiles, RootUserFiles, backup::schedule},
+        steps::{
+            ClientFiles, NodeFiles, RootUserFiles, backup::schedule, private_keys::FolderKeys,
+        },
         survey::records::FileVersion,
     },
     pki::{client::Client, extra_names, files, pem::normalize, root_user, trust},
@@ -149,6 +151,15 @@ impl Vault {
             }
         }
         Ok(self)
+    }
+
+    #[must_use]
+    pub(crate) fn with_folder_keys(mut self, keys: FolderKeys) -> Self {
+        let keys = Arc::new(keys);
+        for files in self.node_files.values_mut() {
+            files.folder_keys = Arc::clone(&keys);
+        }
+        self
     }
 
     fn add_placeholder_files(&mut self, spec: &Spec) {

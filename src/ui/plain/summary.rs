@@ -48,7 +48,7 @@ pub(crate) fn verdict(state: &RunView, started: &RunStarted, ended: Ended) -> St
     match (started.intent, ended) {
         (_, Ended::Refused) => "Not started. Nothing was changed on any machine.".to_owned(),
         (Intent::Reset, _) => format!(
-            "{name} was reset on {}. Data and files were moved aside, not deleted.",
+            "{name} was reset on {}. Data and settings were moved aside, not deleted.",
             all(count, "node")
         ),
         (Intent::Up, Ended::Well) if state.application_problems().next().is_some() => {

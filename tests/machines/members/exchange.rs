@@ -37,10 +37,9 @@ pub(crate) fn a_member_that_leaves_is_disabled_if_its_machine_answers(lab: &Lab)
     lab.power_off(off);
     cluster.nodes.truncate(3);
     let up = cluster.run(&["up", "--remove", on, "--remove", off]);
-    for node in [on, off] {
-        up.assert_exit(0)
-            .assert_prints(&format!("{node} has left the cluster, but still has a TLS key"));
-    }
+    up.assert_exit(0)
+        .assert_prints(&format!("{on} has left the cluster, and its data stays on its disk"))
+        .assert_prints(&format!("The machine of {off} may still have private keys"));
     assert_eq!(up.stdout.matches("could not disable").count(), 1, "{}", up.stdout);
     let units = "etcd quorate-backup.timer";
     let states = format!("systemctl is-enabled {units}; systemctl is-active {units} || :\n");

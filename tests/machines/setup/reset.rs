@@ -1,8 +1,8 @@
-//! `reset` takes back what `up` made, and deletes nothing.
+//! `reset` takes back what `up` made, and deletes no data.
 
 use crate::support::lab::Lab;
 
-pub(crate) fn promise_4_nothing_is_deleted_reset_moves_aside_and_up_is_healthy_again(lab: &Lab) {
+pub(crate) fn promise_4_no_data_is_deleted_reset_moves_aside_and_up_is_healthy_again(lab: &Lab) {
     let refused = lab.quorate(&["reset", &lab.file(), "--plain", "--confirm", "other"]);
     refused.assert_exit(3).assert_prints("nothing was changed");
     lab.quorate(&["reset", &lab.file(), "--plain"])
@@ -24,17 +24,14 @@ pub(crate) fn promise_4_nothing_is_deleted_reset_moves_aside_and_up_is_healthy_a
             node,
             &format!(
                 "dir=$({aside} | head -n 1)\n\
-             stat -c '%U %a' $dir; stat -c %i $dir/member; ls $dir/member\n\
-             for key in /etc/etcd/*; do case $key in *key*) stat -c '%a' $key ;; esac; done\n"
+             stat -c '%U %a' $dir; stat -c %i $dir/member; ls $dir/member\n"
             ),
         );
         let mut lines = aside.lines();
         assert_eq!(lines.next(), Some("etcd 700"), "{node}: {aside}");
         assert_eq!(lines.next(), Some(inodes[node].as_str()), "moved, not copied: {node}");
         assert_eq!((lines.next(), lines.next()), (Some("snap"), Some("wal")), "{node}: {aside}");
-        let modes: Vec<_> = lines.collect();
-        assert!(!modes.is_empty(), "{node}: the key is kept");
-        assert!(modes.iter().all(|mode| mode.ends_with('0')), "{node}: {modes:?}");
+        assert_eq!(lab.run_on(node, "grep -rl 'PRIVATE KEY' /etc/etcd || :\n"), "", "{node}");
         assert_eq!(lab.run_on(node, "systemctl is-active etcd || true\n"), "inactive");
         assert_eq!(lab.run_on(node, "ls /etc/etcd | grep 'pem$' || :\n"), "", "{node}");
     }

@@ -43,6 +43,7 @@ fn node_files(key: &Path) -> NodeFiles {
         client_address: None,
         client: None,
         root_user: None,
+        folder_keys: std::sync::Arc::default(),
     }
 }
 

@@ -21,6 +21,7 @@ use crate::{
             configure::layout::{PROFILE, profile_is_managed},
             files::{cat, write_atomically},
             install::tarball,
+            private_keys,
         },
     },
 };
@@ -104,13 +105,15 @@ pub fn task(node: &NodeContext<'_>) -> Task {
         .include(can_replace_wrapper())
         .include(include_str!("etcdctl_profile/probe.sh"));
 
-    let change =
-        write_atomically(PROFILE, "root:root", "0644", node.facts, |temp| cat(&profile, temp))
-            .include(can_replace_wrapper())
-            .line("can_replace_wrapper || exit 0")
-            .include(write_atomically(WRAPPER, "root:root", "0755", node.facts, |temp| {
-                cat(&wrapper, temp)
-            }));
+    let change = private_keys::begin_record()
+        .include(write_atomically(PROFILE, "root:root", "0644", node.facts, |temp| {
+            cat(&profile, temp)
+        }))
+        .include(can_replace_wrapper())
+        .line("can_replace_wrapper || exit 0")
+        .include(write_atomically(WRAPPER, "root:root", "0755", node.facts, |temp| {
+            cat(&wrapper, temp)
+        }));
 
     let title = "Set up etcdctl";
     Task::new(Step::Configure, task_name::ETCDCTL, title, probe.build(), change.build())
@@ -133,5 +136,7 @@ pub fn reset() -> Task {
             "[ ! -e {WRAPPER} ] || ! can_replace_wrapper || {{ echo '{WRAPPER} is there'; exit 1; }}"
         ));
     let title = format!("Move {PROFILE} aside");
-    Task::new(Step::Reset, task_name::ETCDCTL, &title, probe.build(), Script::new(remove_script()))
+    let change = Script::builder().line("set -e").include(remove_script());
+    let change = change.include(private_keys::end_record());
+    Task::new(Step::Reset, task_name::ETCDCTL, &title, probe.build(), change.build())
 }

@@ -7,3 +7,5 @@ else
 fi || { echo 'that machine has neither the data nor the settings of the member'; exit 1; }
 systemctl disable -q --now quorate-backup.timer 2>/dev/null
 SYSTEMCTL_SKIP_SYSV=1 systemctl disable -q etcd && systemctl stop --no-block etcd
+status=$?
+delete_keys && exit "$status"

@@ -7,7 +7,7 @@ use crate::{
     event::Step,
     logic::{
         script::{LocalFile, Script, ScriptBuilder, Task, here_doc, layout, task_name},
-        steps::{NodeContext, NodeFiles},
+        steps::{NodeContext, NodeFiles, private_keys},
     },
 };
 
@@ -103,13 +103,13 @@ impl TlsFile<'_> {
                 .line("set -e")
                 .include(include_str!("supply_pem.sh"))
                 .line(format!(r#"create {umask} "$home/$source" {}"#, here_doc(text)))
-                .build()
         };
         let change = match self.content {
-            Content::Certificate(pem) => write("022", pem),
-            Content::Key(key) => {
-                write("077", &format!("{}\n", key.placeholder())).with_inline_file(key.clone())
-            }
+            Content::Certificate(pem) => write("022", pem).build(),
+            Content::Key(key) => write("077", &format!("{}\n", key.placeholder()))
+                .include(private_keys::record(key, r#""$home/$source""#))
+                .build()
+                .with_inline_file(key.clone()),
         };
 
         let name = format!("{}{}", self.task, task_name::STARTER_SUFFIX);

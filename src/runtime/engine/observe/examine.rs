@@ -95,6 +95,7 @@ impl ProbeCache {
             && old.settings_lines == now.settings_lines
             && old.interrupted == now.interrupted
             && old.leftovers == now.leftovers
+            && old.departures == now.departures
     }
 
     fn drift(&self) -> BTreeMap<TaskId, Vec<String>> {

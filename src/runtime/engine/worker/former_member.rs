@@ -9,6 +9,7 @@ use crate::{
     logic::{
         findings::{Key, found, values},
         script::Task,
+        steps::private_keys,
     },
     runtime::engine::{
         exec::{output_lines, root_call},
@@ -24,35 +25,40 @@ impl Worker {
         let started_at = Instant::now();
         self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
 
-        let (outcome, finding) = match self.run_on(former, task) {
-            Ok(()) => (
-                TaskOutcome::Changed,
-                found(Key::FORMER_MEMBER, None, values!(member = former.name)),
-            ),
+        let (outcome, findings) = match self.run_on(former, task) {
+            Ok(probe_output) => {
+                let mut findings = private_keys::kept(former.name.as_str(), &probe_output);
+                findings.insert(0, found(Key::FORMER_MEMBER, None, values!(member = former.name)));
+                (TaskOutcome::Changed, findings)
+            }
             Err(reason) => (
                 TaskOutcome::Differs { says: vec![reason.clone()] },
-                found(
+                vec![found(
                     Key::FORMER_MEMBER_ENABLED,
                     None,
                     values!(member = former.name, reason = reason),
-                ),
+                )],
             ),
         };
 
         let took_ms = millis(started_at.elapsed());
         self.emit(RunEvent::TaskEnded { node, task: id, outcome: outcome.clone(), took_ms });
-        self.emit(finding);
+        for finding in findings {
+            self.emit(finding);
+        }
         JobResult::Applied(outcome)
     }
 
-    /// The error is a lower-case clause.
-    fn run_on(&self, former: &Member, task: &Task) -> Result<(), String> {
+    /// Returns the output of the probe. The error is a lower-case clause.
+    fn run_on(&self, former: &Member, task: &Task) -> Result<Vec<String>, String> {
         let connection = self.connector.connect(former, &self.cancel);
         let mut host = connection.map_err(|failure| failure.reason)?.host;
         let calls = [root_call(&task.change), root_call(&task.probe)];
         let answers = host.run(&calls, &mut |_, _, _| {}).map_err(|error| error.to_string())?;
 
-        let Some(failed) = answers.iter().find(|answer| answer.status != 0) else { return Ok(()) };
+        let Some(failed) = answers.iter().find(|answer| answer.status != 0) else {
+            return Ok(answers.last().map(output_lines).unwrap_or_default());
+        };
         tracing::info!(node = %former.name, task = %task.id, exit_code = failed.status, "task: failed");
         Err(output_lines(failed).pop().unwrap_or_else(|| format!("status {}", failed.status)))
     }

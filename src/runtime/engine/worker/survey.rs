@@ -50,6 +50,9 @@ impl Worker {
             Err(error) => return Ok(connection_lost(format!("the survey {error}"))),
         };
         surveyed.inputs.request = Arc::clone(&self.config.request);
+        if let Some(files) = self.config.vault.files_for(&self.member.name) {
+            surveyed.inputs.folder_keys = Arc::clone(&files.folder_keys);
+        }
 
         self.examine(&mut surveyed, unreachable, hash_revision)?;
         if matches!(self.config.intent, Intent::Up | Intent::Check) {

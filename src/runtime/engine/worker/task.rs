@@ -39,6 +39,12 @@ impl Worker {
                 says: probe_output.clone(),
             });
 
+            if task.name == task_name::PRIVATE_KEYS {
+                for finding in steps::private_keys::kept(node.as_str(), &probe_output) {
+                    self.emit(finding);
+                }
+            }
+
             let outcome = if passed {
                 completed.push(task.clone());
                 TaskOutcome::Unchanged

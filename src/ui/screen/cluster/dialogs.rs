@@ -49,8 +49,8 @@ impl ClusterDialog {
     pub(crate) fn view(&self, live: &Live) -> DialogView {
         match self {
             Self::UndoAll(name) => {
-                let effect = "This stops etcd on all machines, and renames its data, settings and \
-                              certificates. The packages stay. You then return to the review.";
+                let effect = "This stops etcd on all machines, deletes its TLS keys, and renames \
+                              its data. The packages stay. You then return to the review.";
                 let input = Input::Name { name: name.clone(), action: "undo everything" };
                 DialogView::new("Undo everything?", describe_reset(live, effect, name), input)
             }

@@ -86,8 +86,8 @@ impl LabDialog {
                     .with_status_line("The report is saved. Enter adds your name to it.")
             }
             Self::StartOver(name) => {
-                let effect = "This removes etcd from all machines, and renames its data, settings \
-                              and certificates. A new report begins, so save this one first.";
+                let effect = "This removes etcd from all machines, deletes its TLS keys, and renames \
+                              its data. A new report begins, so save this one first.";
                 let input = Input::Name { name: name.clone(), action: "start over" };
                 DialogView::new("Start the lab over?", describe_reset(live, effect, name), input)
             }

@@ -27,7 +27,7 @@ pub(super) type Row = (&'static str, String);
 /// The steps that change the machines.
 pub(super) fn changes(cx: &Context) -> Vec<Row> {
     if cx.run.has_intent(Intent::Reset) {
-        let text = "stops etcd; renames its data, settings and certificates";
+        let text = "stops etcd; deletes its TLS keys; renames data and settings";
         return vec![("Reset", text.to_owned())];
     }
 
