@@ -11,6 +11,7 @@ pub mod layout;
 pub mod move_aside;
 pub mod task;
 pub mod task_name;
+pub mod unlogged_sudo;
 
 use std::{borrow::Cow, fmt::Display, path::PathBuf, time::Duration};
 

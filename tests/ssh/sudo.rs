@@ -14,6 +14,7 @@ use rustix::process::Pid;
 
 use super::{
     client::{FakePrompter, connect, run, secret, wait_until},
+    download::assert_download_is_exact,
     server::{PASSWORD, Server, children},
 };
 
@@ -85,6 +86,52 @@ fn an_option_that_rules_out_scripts_is_named_with_a_line_that_works() {
         server.sudoers(&format!("Defaults {option}\n{line}"));
         log_in().unwrap();
     }
+}
+
+const PRINT_IO_LOGS: &str = "find /var/log/sudo-io -type f -exec cat {} +";
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn promise_6_no_script_output_or_password_reaches_sudos_io_log() {
+    for rule in [
+        "Defaults log_input, log_output",
+        "Defaults log_stdin, timestamp_type=global",
+        "Defaults:alice,bob,carol log_output",
+        "alice ALL=(ALL) LOG_INPUT: ALL\nbob,carol ALL=(ALL) NOPASSWD: LOG_INPUT: ALL",
+    ] {
+        let server = Server::with_config("MaxSessions 2");
+        server.sudoers(&format!("Defaults !compress_io, iolog_flush\n{rule}"));
+
+        // bob's login prints text, and carol's shell is fish.
+        for (user, replies) in
+            [("alice", vec![secret(PASSWORD)]), ("bob", vec![]), ("carol", vec![])]
+        {
+            let prompter = FakePrompter::with_replies(replies);
+            let mut ssh = connect(&server.spec(user), &prompter).unwrap();
+            let answer = run(&mut ssh, "echo Zq~key; echo Zq~error >&2; id -u; exit 3").unwrap();
+            assert_eq!((answer.status, answer.stdout.as_str()), (3, "Zq~key\n0\n"), "{rule}");
+            assert_eq!(answer.stderr, "Zq~error\n");
+            assert_download_is_exact(&mut ssh);
+            assert_eq!(prompter.prompts().len(), usize::from(user == "alice"));
+        }
+        server.wait_until_idle();
+
+        let mut root = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
+        let logs = run(&mut root, PRINT_IO_LOGS).unwrap().stdout;
+        assert!(logs.contains("carol"), "sudo has no log with {rule}");
+        assert!(!logs.contains("Zq~") && !logs.contains(PASSWORD), "{rule}: {logs}");
+    }
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_sudo_without_an_io_log_starts_once_and_needs_no_pipes() {
+    let server = Server::start();
+    server.sudoers("Defaults use_pty\nDefaults:bob log_input");
+    let prompter = FakePrompter::with_replies([secret(PASSWORD)]);
+    let mut ssh = connect(&server.spec("alice"), &prompter).unwrap();
+    assert_eq!(server.pam_attempts(), 1);
+    assert!(run(&mut ssh, "readlink /proc/$$/fd/0").unwrap().stdout.starts_with("pipe:"));
 }
 
 /// Delays its first reply until sudo has timed out.

@@ -109,6 +109,7 @@ pub(super) fn describe_sudo(error: &SudoError) -> String {
             format!("sudoers does not allow {user} a root shell")
         }
         SudoError::Refused { user, .. } => format!("{user} got no root shell (output omitted)"),
+        SudoError::Logged { .. } => "sudo logs the shell, and named pipes do not work".to_owned(),
         SudoError::NoShell { .. } => {
             "neither sudo nor a shell answers there (output omitted)".to_owned()
         }

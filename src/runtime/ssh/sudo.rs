@@ -3,6 +3,9 @@
 //! `sudo -S` reads the password from the same stdin as the scripts. If sudo needed no password, the
 //! shell would read it instead. So sudo gets an unguessable prompt, and the password is sent only
 //! after that prompt appears. Scripts are sent only after the shell reports that it is ready.
+//!
+//! A sudo that logs a command's input or output gives it other streams than its own. The first shell
+//! checks for that before it reads anything, and is then replaced by one of [`unlogged_sudo`].
 
 use std::time::{Duration, Instant};
 
@@ -16,7 +19,7 @@ use super::{
     script_runner::{self, ScriptRunner},
     session::Channel,
 };
-use crate::{base::sanitize, cluster::Secret};
+use crate::{base::sanitize, cluster::Secret, logic::script::unlogged_sudo};
 
 /// A failure to get root access through sudo.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -34,6 +37,16 @@ pub enum SudoError {
         "sudo lets a shell run no programs; log in as root, or add to sudoers: Defaults:{user} !noexec"
     )]
     NoExec { user: String },
+    /// sudo has an I/O log, and the pipes that keep secrets out of it do not work.
+    #[error(
+        "sudo would log private keys, because quorate cannot use a named pipe in /dev/shm or /tmp \
+         ({message}); log in as root, or add to sudoers: Defaults:{user} !log_input, !log_output"
+    )]
+    Logged {
+        user: String,
+        /// The node's error message.
+        message: String,
+    },
     #[error("sudo refuses {user}: {message}")]
     Refused {
         user: String,
@@ -79,6 +92,11 @@ const PROMPT_TIMEOUT_MESSAGE: &str = "timed out";
 /// What sudo and sudo-rs print when they stop asking.
 const GIVE_UP_MESSAGES: [&str; 2] =
     ["incorrect password attempt", "incorrect authentication attempt"];
+/// The words in the markers that the root shell prints.
+const READY: &str = "go";
+const LOGGED: &str = "logged";
+/// A shell word that identifies the shell's three standard streams.
+const STREAM_IDS: &str = r#""$(readlink /proc/$$/fd/0 /proc/$$/fd/1 /proc/$$/fd/2)""#;
 
 /// Opens a root shell. `password` is tried first, and is updated to the password that worked. It
 /// stays `None` if sudo needs none.
@@ -91,9 +109,22 @@ pub(super) fn open(
 ) -> Result<ScriptRunner, SudoError> {
     let mut failures = 0;
     let mut restarts = 0;
+    let mut streams = Streams::Direct;
     loop {
-        match try_sudo(channels, user, host, password, &mut failures, prompter)? {
+        let attempt = try_sudo(channels, streams, user, host, password, &mut failures, prompter);
+        let attempt = attempt.map_err(|error| match error {
+            // sudo has just admitted this user, so the pipes are at fault.
+            SudoError::Refused { user, message } if streams == Streams::NamedPipes => {
+                SudoError::Logged { user, message }
+            }
+            other => other,
+        });
+        match attempt? {
             Attempt::Root(shell) => return Ok(*shell),
+            Attempt::Logged => {
+                debug!("sudo logs the shell's streams; starting it again with named pipes");
+                streams = Streams::NamedPipes;
+            }
             // Keep the password for the next attempt.
             Attempt::PromptTimedOut if restarts < MAX_RESTARTS => {
                 debug!("sudo's prompt timed out; starting sudo again");
@@ -120,10 +151,19 @@ fn reject(
     if *failures < MAX_PASSWORD_ATTEMPTS { Ok(()) } else { Err(SudoError::WrongPassword { owner }) }
 }
 
+/// How scripts and their output pass sudo.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Streams {
+    Direct,
+    NamedPipes,
+}
+
 /// The result of one sudo invocation.
 enum Attempt {
     /// The root shell is ready.
     Root(Box<ScriptRunner>),
+    /// The shell has ended unused, because sudo can read its streams.
+    Logged,
     /// sudo has ended after a wrong password (`passwd_tries`).
     GaveUp,
     /// sudo timed out before the user answered.
@@ -134,6 +174,7 @@ enum Attempt {
 /// failure.
 fn try_sudo(
     channels: &mut ChannelSource,
+    streams: Streams,
     user: &str,
     host: &str,
     password: &mut Option<Secret>,
@@ -142,10 +183,9 @@ fn try_sudo(
 ) -> Result<Attempt, SudoError> {
     let nonce = script_runner::nonce()?;
     let prompt = format!("[[password-{nonce}]]");
-    let ready_marker = format!("[[go-{nonce}]]");
     // PAM counts a prompt that gets no answer as a wrong password.
     let can_answer = password.is_some() || prompter.attendance() == Attendance::Present;
-    let mut channel = channels.exec(&sudo_command(&prompt, &ready_marker, can_answer))?;
+    let mut channel = channels.exec(&sudo_command(streams, &prompt, &nonce, can_answer))?;
 
     let mut output = SudoOutput::default();
     let mut answer: Zeroizing<Vec<u8>>;
@@ -157,8 +197,13 @@ fn try_sudo(
         let eof = channel_io::pump(&mut channel, &mut input, deadline, &mut sink)?;
 
         let owner = || password_owner(&output.stderr, &prompt).unwrap_or_else(|| user.to_owned());
-        match SudoState::parse(&output.stderr, &prompt, &ready_marker) {
+        match SudoState::parse(&output.stderr, &prompt, &nonce) {
+            SudoState::Logged if streams == Streams::Direct => return Ok(Attempt::Logged),
+            SudoState::Logged => return Err(classify_failure(user, None, &output.stderr, &[])),
             SudoState::Ready => {
+                if streams == Streams::NamedPipes {
+                    send_line(&mut channel, &nonce)?;
+                }
                 return Ok(Attempt::Root(Box::new(ScriptRunner::from_channel(channel)?)));
             }
             SudoState::Prompts(count) if count > answered => {
@@ -192,14 +237,35 @@ fn try_sudo(
     }
 }
 
-/// The command that prints `ready_marker` as root, and then becomes a shell.
-fn sudo_command(prompt: &str, ready_marker: &str, can_answer: bool) -> String {
-    let input = if can_answer { "--stdin" } else { "-n" };
-    // `LC_ALL=C` keeps sudo's messages in English. The inner `env` fails under sudo's `noexec`.
+/// The command that prints a marker with `nonce` as root, and then becomes a shell.
+fn sudo_command(streams: Streams, prompt: &str, nonce: &str, can_answer: bool) -> String {
     // uutils's `env` would take sudo's short option `-S` for its own.
-    format!(
-        "exec env LC_ALL=C sudo {input} -p '[[%p]]{prompt}' sh -c 'env printf %s \"{ready_marker}\" >&2 && exec sh -s'"
-    )
+    let input = if can_answer { "--stdin" } else { "-n" };
+    let options = format!("{input} -p '[[%p]]{prompt}'");
+    // `env` fails under sudo's `noexec`. A refusal quotes the command, which so has no whole marker.
+    let announce = |word: &str| format!("env printf \"[[{word}-%s]]\" {nonce} >&2");
+    let (ready, logged) = (announce(READY), announce(LOGGED));
+
+    match streams {
+        Streams::NamedPipes => unlogged_sudo::with_dialog(&options, &ready, nonce),
+        // `LC_ALL=C` keeps sudo's messages in English.
+        Streams::Direct => format!(
+            "exec sh -c 'exec env LC_ALL=C sudo \"$@\" {STREAM_IDS}' sh {options} sh -c \
+             'if [ -n \"$0\" ] && [ \"$0\" = {STREAM_IDS} ]; then {ready} && exec sh -s; else {logged}; fi'"
+        ),
+    }
+}
+
+fn send_line(channel: &mut Channel, text: &str) -> Result<(), HostError> {
+    let line = format!("{text}\n");
+    let mut input = line.as_bytes();
+    let deadline = Instant::now() + RESPONSE_TIMEOUT;
+    while !input.is_empty() && !channel_io::pump(channel, &mut input, deadline, &mut |_, _| ())? {
+        if Instant::now() >= deadline {
+            return Err(HostError::TimedOut { after: RESPONSE_TIMEOUT });
+        }
+    }
+    Ok(())
 }
 
 fn exit_status(channel: &mut Channel) -> Option<i32> {
@@ -249,15 +315,20 @@ impl SudoOutput {
 enum SudoState {
     /// The root shell is ready.
     Ready,
+    /// sudo is between the shell and its streams.
+    Logged,
     /// The number of password prompts so far.
     Prompts(usize),
 }
 
 impl SudoState {
-    fn parse(stderr: &[u8], prompt: &str, ready_marker: &str) -> Self {
+    fn parse(stderr: &[u8], prompt: &str, nonce: &str) -> Self {
         let text = String::from_utf8_lossy(stderr);
-        if text.contains(ready_marker) {
+        let has_marker = |word| text.contains(&format!("[[{word}-{nonce}]]"));
+        if has_marker(READY) {
             Self::Ready
+        } else if has_marker(LOGGED) {
+            Self::Logged
         } else {
             Self::Prompts(text.matches(prompt).count())
         }
