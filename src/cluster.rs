@@ -18,6 +18,7 @@ pub mod member;
 pub mod name;
 pub(crate) mod releases;
 pub mod secret;
+pub(crate) mod secret_setting;
 pub mod tls;
 pub(crate) mod url;
 pub(crate) mod url_login;

@@ -6,6 +6,7 @@ pub mod engine;
 pub mod fetch;
 pub mod history;
 pub mod import;
+pub(crate) mod mirror_login;
 pub mod practice;
 pub mod ssh;
 pub(crate) mod video;

@@ -15,7 +15,7 @@ use crate::{
         input_file::{self, FileKind},
         platform,
     },
-    cluster::url_login,
+    cluster::{Etcd, secret_setting},
     logic::record::Record,
     runtime::history::run_log_reader,
 };
@@ -74,7 +74,8 @@ pub(crate) fn artifact_dir(loaded: &LoadedCluster) -> io::Result<PathBuf> {
     Ok(if named_after_cluster || loaded.practice { parent.to_owned() } else { parent.join(name) })
 }
 
-/// Writes the cluster file and the plan to the cluster's directory, and returns the plan's path.
+/// Writes the cluster file and the plan to the cluster's directory, and returns the plan's path. A
+/// cluster file that may have a secret is not copied.
 pub(crate) fn save_plan(
     loaded: &LoadedCluster,
     plan_id: &str,
@@ -89,7 +90,7 @@ pub(crate) fn save_plan(
         })
     };
     let cluster = folder.join(CLUSTER_FILE);
-    if !same_file(&cluster, &loaded.file) {
+    if !same_file(&cluster, &loaded.file) && !may_have_secret(&loaded.etcd) {
         create(&cluster, &loaded.spec.to_toml(), ArtifactError::OtherCluster)?;
     }
 
@@ -102,11 +103,10 @@ pub(crate) fn save_plan(
     Ok(plan)
 }
 
-/// A clause that warns if [`save_plan`] copies a password along with the cluster file.
-pub(crate) fn copy_warning(loaded: &LoadedCluster) -> Option<String> {
-    let copy = artifact_dir(loaded).ok()?.join(CLUSTER_FILE);
-    url_login::commit_warning(copy.display(), &loaded.spec.to_toml())
-        .filter(|_| !same_file(&copy, &loaded.file))
+fn may_have_secret(etcd: &Etcd) -> bool {
+    etcd.source.mirror().is_some_and(|url| url.login.is_some())
+        || etcd.settings.iter().any(|(flag, value)| secret_setting::is_secret(flag, value))
+        || etcd.backup.as_ref().is_some_and(|backup| backup.after.is_some())
 }
 
 /// Writes the run log, its report and version information to a new directory. The bundle contains
@@ -195,7 +195,7 @@ pub(crate) fn read_saved_plan(loaded: &LoadedCluster, plan_id: &str) -> Option<S
 mod tests {
     use super::*;
     use crate::{
-        cluster::{Etcd, file::tests::lab},
+        cluster::file::tests::lab,
         logic::{render::plan_text::review::differences, spec::Spec},
     };
 

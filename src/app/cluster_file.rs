@@ -17,9 +17,9 @@ use crate::{
         file_set,
         input_file::{FileKind, read_text, real_path},
     },
-    cluster::{Cluster, Digest, Member, MemberName, file::FileError},
+    cluster::{Cluster, Digest, Member, MemberName, file::FileError, url_login::LOGIN_FILE},
     logic::{script::quote, spec::Spec},
-    runtime::{engine::vault::key_gaps::StandIns, history::known, practice},
+    runtime::{engine::vault::key_gaps::StandIns, history::known, mirror_login, practice},
 };
 
 /// A cluster's files cannot be found or used, or an argument does not fit them.
@@ -255,13 +255,19 @@ pub(crate) fn read_cluster_text(path: &Path) -> Result<String> {
 pub(crate) fn parse(path: &Path, text: &str) -> Result<LoadedCluster> {
     let dir = path.parent().unwrap_or(Path::new("."));
     let home = env::home_dir();
-    let spec = Spec::parse(text, dir, home.as_deref())
+    let mut spec = Spec::parse(text, dir, home.as_deref())
         .map_err(|error| ClusterFileError::Invalid { path: path.to_owned(), error })?;
     if let Some(key) = unknown_placeholder(&spec.cluster) {
         return Err(ClusterFileError::UnknownPlaceholder { path: path.to_owned(), key }.into());
     }
+
+    // Only a download needs the login, so its file must not stop other commands.
+    let mut warnings = spec.warnings();
+    if let Err(error) = mirror_login::complete(dir, &mut Arc::make_mut(&mut spec.etcd).source) {
+        warnings.push(format!("{} is not used: {error}.", dir.join(LOGIN_FILE).display()));
+    }
     Ok(LoadedCluster {
-        warnings: spec.warnings(),
+        warnings,
         spec,
         file: path.to_owned(),
         practice: false,

@@ -28,7 +28,10 @@ use crate::{
     cluster::MemberName,
     logic::{spec::Spec, steps::Operation},
     pki::Validity,
-    runtime::engine::{RunConfig, Vault},
+    runtime::{
+        engine::{RunConfig, Vault},
+        mirror_login,
+    },
 };
 
 /// The cluster file, with the edits that are not written yet.
@@ -220,10 +223,25 @@ impl PendingEdits {
         }
 
         let Some(text) = &edits.text else { return Ok(()) };
+        let edited = self.move_new_login(text)?;
         fs::metadata(file)
             .map(|metadata| metadata.permissions().mode() & 0o777)
-            .and_then(|mode| atomic_file::write_with_mode(file, text.edited.as_bytes(), mode))
+            .and_then(|mode| atomic_file::write_with_mode(file, edited.as_bytes(), mode))
             .failed_to(format!("write {}", file.display()))
+    }
+
+    /// Saves the login of a new `source` in its own file, and returns the edited text without it.
+    fn move_new_login(&self, text: &TextEdit) -> Result<String> {
+        let loaded = cluster_file::parse(&self.file, &text.edited)?;
+        let Some(mirror) = loaded.etcd.source.mirror() else { return Ok(text.edited.clone()) };
+        let url = mirror.joined();
+        if text.on_disk.contains(&url) || !text.edited.contains(&url) {
+            return Ok(text.edited.clone());
+        }
+
+        mirror_login::save(loaded.dir(), &loaded.etcd.source)
+            .failed_to("save the mirror's login")?;
+        Ok(text.edited.replace(&url, &mirror.public))
     }
 
     fn lock(&self) -> MutexGuard<'_, Edits> {
@@ -368,6 +386,26 @@ mod tests {
             let mut old = before.iter().filter(|(path, _)| **path != file);
             assert!(old.all(|(_, old)| kept.values().any(|now| now == old)), "moved aside");
         }
+    }
+
+    #[test]
+    fn promise_6_a_typed_login_gets_its_own_file_and_a_written_one_stays() {
+        let (dir, file) = folder(Pairs::Shared);
+        let pending = PendingEdits::new(&file);
+        let upgrade = |version, source: &str| {
+            pending.run(job(&file, Edit::Release { version, source })).unwrap();
+            pending.write().unwrap();
+            assert!(pending.load().unwrap().etcd.source == source.parse().unwrap());
+            fs::read_to_string(&file).unwrap()
+        };
+
+        let text = upgrade("3.6.17", "https://jo:sesame@m/etcd");
+        assert!(text.contains("\"https://m/etcd\""), "{text}");
+
+        fs::write(&file, text.replace("//m/", "//own:login@m/")).unwrap();
+        assert!(upgrade("3.6.18", "https://own:login@m/etcd").contains("own:login@"));
+        let saved = fs::read_to_string(dir.path().join("mirror-login")).unwrap();
+        assert_eq!(saved, "https://jo:sesame@m\n");
     }
 
     #[test]

@@ -14,7 +14,7 @@ use super::{
     launch::open_certificates,
 };
 use crate::{
-    cluster::{Cluster, Member, backup::hide_after, url_login},
+    cluster::{Cluster, Member, backup::hide_after},
     event::{
         Finding,
         words::{count, number},
@@ -101,9 +101,6 @@ impl PendingImport {
             keys => Some(format!("{} private keys from the members", number(keys.len()))),
         };
 
-        let file = self.found.text();
-        let warning = url_login::commit_warning(CLUSTER_FILE, &file).map(|clause| clause + ".");
-
         FoundCluster {
             headline: format!(
                 "Found etcd{version} with {}, cluster ID {}: {}.",
@@ -111,8 +108,8 @@ impl PendingImport {
                 running.cluster,
                 members.join(", ")
             ),
-            notes: notes.iter().cloned().chain(warning).collect(),
-            file: hide_after(&url_login::hide(&file)),
+            notes: notes.clone(),
+            file: hide_after(&self.found.text()),
             key_question: keys.map(|keys| {
                 format!(
                     "`status` and the cluster page need {keys}. Anyone with a key can read and write \

@@ -30,15 +30,16 @@ use crate::{
     },
     cluster::{
         Cluster, Etcd, Login, Member, MemberName, Secret, TlsPaths, firewall::FirewallPolicy,
-        url_login,
+        url_login::LOGIN_FILE,
     },
     event::words::capitalize,
     logic::spec::{Application, Spec},
-    pki::{IssueError, Need, Pairs, Set, Validity, issue_for, request::request_for},
+    pki::{IssueError, Need, Pairs, Set, Validity, gitignore, issue_for, request::request_for},
     runtime::{
         engine::Connector,
         fetch::{self, offer::Offer},
         history::cluster_lock,
+        mirror_login,
         ssh::{
             host_keys::{FALLBACK_FILE, NO_FILE},
             prompt::Prompter,
@@ -236,26 +237,30 @@ fn save(
         (Some((own_path, content)), Ok(existing)) if *own_path == path && content == existing
     );
     let is_own_draft = is_unedited && !cluster_lock::lock_path(&path).exists();
+    let save_login = || {
+        mirror_login::save(&folder, &answers.etcd.source)
+            .map_err(|error| cannot_save(&folder.join(LOGIN_FILE), &error))
+    };
     match existing {
         Ok(existing) if existing == text => {
+            save_login()?;
             return save_certificates(answers, imported, &folder, is_own_draft).map(|()| path);
         }
         Ok(_) if is_own_draft => {}
         Ok(_) if !replace_existing => {
             return Err(SaveError::Exists { file: path.display().to_string() });
         }
-        Ok(_) => drop(move_aside(&path).map_err(|error| cannot_save(&path, &error))?),
+        // The user may have written a password into the earlier file.
+        Ok(_) => gitignore::append(&folder, "Earlier cluster files", ["cluster.toml.2*"])
+            .and_then(|()| move_aside(&path).map(drop))
+            .map_err(|error| cannot_save(&path, &error))?,
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(cannot_save(&path, &error)),
     }
 
     save_certificates(answers, imported, &folder, is_own_draft)?;
-    let written = if url_login::is_in(&text) {
-        atomic_file::write_with_mode(&path, text.as_bytes(), 0o600)
-    } else {
-        atomic_file::write(&path, text.as_bytes())
-    };
-    written.map_err(|error| cannot_save(&path, &error))?;
+    save_login()?;
+    atomic_file::write(&path, text.as_bytes()).map_err(|error| cannot_save(&path, &error))?;
     *own_file = Some((path.clone(), text));
     Ok(path)
 }
@@ -361,15 +366,14 @@ mod tests {
     }
 
     #[test]
-    fn only_the_user_can_read_a_file_with_a_mirrors_password() {
-        use std::os::unix::fs::PermissionsExt;
-
+    fn a_mirrors_password_is_saved_beside_the_cluster_file() {
         let dir = tempfile::tempdir().unwrap();
         let source = ReleaseSource::Mirror("https://ci:secret@mirror.example/etcd".to_owned());
         let etcd = Etcd { source, ..kubeadm::etcd(EtcdVersion::new(3, 6, 17)) };
         let answers = NewCluster { etcd, ..answers(dir.path(), "one") };
         let path = save(&answers, None, false, &mut None).unwrap();
-        assert_eq!(fs::metadata(path).unwrap().permissions().mode() & 0o777, 0o600);
+        assert!(!fs::read_to_string(&path).unwrap().contains("secret@"));
+        assert_eq!(crate::app::cluster_file::read(&path).unwrap().etcd.source, answers.etcd.source);
     }
 
     #[test]

@@ -7,7 +7,10 @@
 
 use std::{borrow::Cow, fmt, ops::Range};
 
-use super::Secret;
+use super::{Secret, secret_setting};
+
+/// The file beside the cluster file that has the logins of mirrors.
+pub(crate) const LOGIN_FILE: &str = "mirror-login";
 
 /// Replaces a login wherever a URL is shown.
 const HIDDEN: &str = "…";
@@ -61,6 +64,19 @@ impl SplitUrl {
         Self { public, login: self.login.clone() }
     }
 
+    /// The scheme, the host and the port.
+    pub(crate) fn origin(&self) -> &str {
+        let start = self.public.find(SCHEME_END).map_or(0, |at| at + SCHEME_END.len());
+        let end = self.public.match_indices('/').map(|(at, _)| at).find(|at| *at >= start);
+        end.and_then(|end| self.public.get(..end)).unwrap_or(&self.public)
+    }
+
+    /// The whole URL, as it was written.
+    pub(crate) fn joined(&self) -> String {
+        let Some(login) = &self.login else { return self.public.clone() };
+        self.public.replacen(SCHEME_END, &format!("{SCHEME_END}{}@", login.reveal()), 1)
+    }
+
     /// The whole URL, for a downloader's standard input.
     pub(crate) fn to_secret(&self) -> Secret {
         let Some(login) = &self.login else { return self.public.clone().into() };
@@ -77,12 +93,13 @@ impl SplitUrl {
     }
 }
 
-/// Hides the login of every URL in `text`. JSON stays valid.
+/// Hides the login of every URL in `text`, and the value of every [secret setting](secret_setting).
+/// JSON stays valid.
 pub(crate) fn hide(text: &str) -> Cow<'_, str> {
-    let mut shown = Cow::Borrowed(text);
-    if text.contains('@') {
+    let mut shown = secret_setting::hide(text);
+    if shown.contains('@') {
         let visible: Vec<_> =
-            logins(text).filter(|range| text.get(range.clone()) != Some(HIDDEN)).collect();
+            logins(&shown).filter(|range| shown.get(range.clone()) != Some(HIDDEN)).collect();
         for range in visible.into_iter().rev() {
             shown.to_mut().replace_range(range, HIDDEN);
         }
@@ -124,11 +141,6 @@ pub(crate) fn hide_typed(line: &str) -> String {
 /// Whether any URL in `text` has a login.
 pub(crate) fn is_in(text: &str) -> bool {
     logins(text).next().is_some()
-}
-
-/// A clause that warns of a login in the `content` of `file`, if there is one.
-pub(crate) fn commit_warning(file: impl fmt::Display, content: &str) -> Option<String> {
-    is_in(content).then(|| format!("{file} gets a URL's password; do not commit or share it"))
 }
 
 fn logins(text: &str) -> impl Iterator<Item = Range<usize>> {

@@ -2,5 +2,6 @@
 
 pub mod plan_text;
 pub mod puppet;
+mod secret_settings;
 pub mod shell_script;
 pub(crate) mod ssh_arguments;

@@ -21,7 +21,7 @@ pub(crate) use self::next_run::NextAction;
 use self::{keys::KeyOffer, next_run::NextRun, reload::reload, services::RunServices};
 use crate::{
     app::{
-        Exit, FailedTo, Result, artifacts,
+        Exit, FailedTo, Result,
         certificates::{ca_key, new_ca},
         cluster_file::LoadedCluster,
         connector::{for_cluster, network, new_connector},
@@ -294,9 +294,6 @@ fn run_once(
         services: Some(Arc::new(services)),
     };
     let outcome = terminal::run_screen(terminal, model, backend).failed_to("use the terminal")?;
-    if outcome.exit == screen::Exit::Saved {
-        terminal.print_on_exit(artifacts::copy_warning(loaded).map(|clause| clause + "."));
-    }
     if outcome.ended.is_none() {
         stop_run(terminal, &run, outcome.exit)?;
     }

@@ -440,7 +440,7 @@ fn practice() -> Vec<Test> {
         rootless::a_slow_boot_is_awaited_without_root => nothing(),
         rootless::a_slow_boot_is_awaited_without_root => nothing().on(Bullseye),
         rootless::a_slow_boot_is_awaited_without_root => nothing().on(Trixie),
-        rootless::a_mirrors_login_reaches_the_cluster_file_but_not_sudo => nothing(),
+        rootless::a_mirrors_login_reaches_its_own_file_but_not_sudo => nothing(),
         rootless::sudo_is_used_if_it_is_available_and_wanted => nothing(),
         rootless::what_is_missing_is_named_before_any_download => nothing(),
         rootless::root_in_a_container_is_refused_before_any_download => nothing(),

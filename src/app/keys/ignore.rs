@@ -5,11 +5,18 @@ use std::path::Path;
 use super::{file_name, is_set_up, local_pairs};
 use crate::{
     app::cluster_file::LoadedCluster,
+    cluster::url_login::LOGIN_FILE,
     pki::{ca::key_beside, gitignore},
+    runtime::mirror_login,
 };
 
 /// Completes the `.gitignore` of an older version, or of a clone that came without one.
 pub(crate) fn complete(loaded: &LoadedCluster) {
+    if loaded.dir().join(LOGIN_FILE).exists()
+        && let Err(error) = mirror_login::ignore(loaded.dir())
+    {
+        tracing::warn!(%error, "failed to write .gitignore");
+    }
     if !is_set_up(loaded) {
         return;
     }

@@ -11,7 +11,7 @@ use color_eyre::eyre::Result;
 
 use crate::{
     app::{
-        Exit, artifacts,
+        Exit,
         cluster_file::LoadedCluster,
         connector::ssh_connector,
         keys::{fetch_advice, missing_with},
@@ -93,9 +93,7 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     let text = if args.form == Some(PlanFormat::Sh) {
         let file = path::absolute(&loaded.file)?;
         let jump = loaded.jump.as_deref();
-        let script = shell_script::as_sh(&file, jump, cluster, node_files, &surveys, basis);
-        warn(url_login::commit_warning("the script", &script))?;
-        script
+        shell_script::as_sh(&file, jump, cluster, node_files, &surveys, basis)
     } else {
         let argument = loaded.argument();
         let surveys = assessed.as_ref().map_or(&surveys, |nodes| &nodes.surveys);
@@ -151,7 +149,6 @@ fn save(
     argument: &str,
 ) -> Result<()> {
     let file = files.save(loaded, plan)?;
-    warn(artifacts::copy_warning(loaded))?;
     let message = format!(
         "quorate: saved as {}; to run it: quorate up {argument} --plan {}\n",
         file.display(),
@@ -165,7 +162,6 @@ fn print_manifest(loaded: &LoadedCluster, args: &PlanArgs) -> Result<Exit> {
         return Err(usage_error("a Puppet manifest is for new machines; leave out --live"));
     }
     let manifest = puppet_manifest(loaded, args.release)?;
-    warn(url_login::commit_warning("the manifest", &manifest))?;
     warn(loaded.etcd.source.mirror().and_then(|url| url.login).map(|_| {
         format!(
             "the manifest leaves out the mirror's login; on every machine, write USER:PASSWORD, as \

@@ -133,7 +133,7 @@ pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit>
     }
     if starts && options.has_mirror_login() {
         let warning = "quorate: other users can read the password in --etcd-source in the process \
-                       list, and the machines' cluster.toml gets it; a folder with the release needs none";
+                       list; a folder with the release needs none";
         print_note(global, warning)?;
     }
     let Some(command) = &args.verb else { return up_with_cluster(global, &options) };

@@ -7,7 +7,7 @@ use toml::Value;
 use super::{Spec, VERSION};
 use crate::cluster::{
     Address, Cluster, Etcd, Login, Member, TlsPaths, backup::BackupPolicy, etcd::Source,
-    extra_name::ExtraName, firewall::FirewallPolicy,
+    extra_name::ExtraName, firewall::FirewallPolicy, url_login::SplitUrl,
 };
 
 /// Renders a commented `cluster.toml`. Paths are written unchanged, so absolute ones round-trip
@@ -117,7 +117,8 @@ fn release(etcd: &Etcd) -> Vec<String> {
     }
     match &etcd.source {
         Source::Upstream => {}
-        Source::Mirror(url) => lines.push(line("source", url)),
+        // The login has a file of its own.
+        Source::Mirror(url) => lines.push(line("source", &SplitUrl::new(url).public)),
         Source::Folder(folder) => lines.push(path("source", folder)),
     }
 

@@ -3,11 +3,11 @@
 use std::{collections::BTreeMap, fmt};
 
 use itertools::Itertools;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 pub use crate::event::changes::{Voter, VoterStatus};
 use crate::{
-    cluster::{MemberId, MemberName},
+    cluster::{MemberId, MemberName, secret_setting},
     event::{
         TaskId,
         words::{count, list},
@@ -34,6 +34,7 @@ pub struct PlannedChange {
 
 /// One way in which a member differs from the cluster file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(remote = "Self")]
 pub struct Difference {
     pub subject: Subject,
     /// The value on the node. `None` if it is not set there, or if the subject has no value to show,
@@ -212,7 +213,12 @@ impl Difference {
         let [old, new] = [&self.old, &self.new].map(|value| value.as_deref().unwrap_or(unset));
 
         match &self.subject {
-            Subject::Setting { flag } => write!(f, "{flag} {old} → {new}"),
+            Subject::Setting { flag } => {
+                let [old, new] = [&self.old, &self.new].map(|value| {
+                    value.as_ref().map_or(unset.into(), |value| secret_setting::shown(flag, value))
+                });
+                write!(f, "{flag} {old} → {new}")
+            }
             Subject::EtcdVersion if self.old.is_none() => write!(f, "installs etcd {new}"),
             Subject::EtcdVersion if old == new => {
                 write!(f, "etcd {new}: package → upstream release")
@@ -261,6 +267,24 @@ impl Difference {
                 f.write_str(self.old.as_deref().unwrap_or("…"))
             }
         }
+    }
+}
+
+/// A log gets no secret of a setting.
+impl Serialize for Difference {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Subject::Setting { flag } = &self.subject else {
+            return Self::serialize(self, serializer);
+        };
+        let [old, new] = [&self.old, &self.new]
+            .map(|value| Some(secret_setting::shown(flag, value.as_ref()?).into_owned()));
+        Self::serialize(&Self { old, new, ..self.clone() }, serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Difference {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Self::deserialize(deserializer)
     }
 }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 pub use self::resources::MIRROR_LOGIN_FILE;
 use self::syntax::{Resource, hash_entry, string};
-use super::plan_text::Basis;
+use super::{plan_text::Basis, secret_settings};
 use crate::{
     base::sanitize,
     cluster::{Cluster, Identity},
@@ -51,6 +51,7 @@ pub fn manifest(cluster: &Cluster, nodes: &[NodeContext<'_>], basis: Basis) -> S
             ("COPIES", &nodes.iter().map(files_to_copy).collect::<String>()),
             ("MIRROR_LOGIN", &nodes.first().and_then(login_to_write).unwrap_or_default()),
             ("AFTER", &nodes.first().and_then(after_to_write).unwrap_or_default()),
+            ("SECRETS", &nodes.first().map(secrets_to_write).unwrap_or_default()),
             ("MEMBERS", &names.join(", ")),
             // The ordering arrows (`->`) make Puppet skip all resources after one that fails.
             ("RESOURCES", &format!("  {}", declarations.join("  -> "))),
@@ -93,6 +94,15 @@ fn after_to_write(node: &NodeContext<'_>) -> Option<String> {
              # {BACKUP_AFTER}, with mode 0600.\n"
         )
     })
+}
+
+/// Comment lines that ask for the value of each setting with a secret.
+fn secrets_to_write(node: &NodeContext<'_>) -> String {
+    let lines = secret_settings::flags(&node.files.etcd).map(|flag| {
+        let file = resources::secret_file(flag);
+        format!("#\n# On every machine, write the value of {flag} to\n# {file}, with mode 0600.\n")
+    });
+    lines.collect()
 }
 
 /// Comment lines that list the node's keys, and its release archive if that is not downloaded.

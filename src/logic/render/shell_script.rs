@@ -1,24 +1,26 @@
 //! `plan --as sh`: exports the setup as one shell script that needs only `ssh`.
 //!
 //! The script runs the same tasks as the engine. It contains no keys: each is read from its file at
-//! run time and inserted at its placeholder. A mirror's login and the command in `after` are read
-//! from the cluster file.
+//! run time and inserted at its placeholder. Passwords and the command in `after` are read from the
+//! cluster's folder.
 
 mod preflight;
 #[cfg(test)]
 mod tests;
 mod verify;
 
-use std::{collections::BTreeMap, path::Path};
+use std::{collections::BTreeMap, path::Path, sync::Arc};
 
 use itertools::Itertools;
 
-use super::plan_text::Basis;
+use super::{plan_text::Basis, secret_settings};
 use crate::{
-    cluster::{Cluster, Identity, Member, MemberName},
+    cluster::{Cluster, Identity, Member, MemberName, url_login::LOGIN_FILE},
     event::Step,
     logic::{
-        script::{Script, ScriptBuilder, Task, Upload, fill, here_doc, quote, task_name},
+        script::{
+            Script, ScriptBuilder, Task, Upload, fill, here_doc, quote, task_name, unlogged_sudo,
+        },
         steps::{NodeContext, NodeFiles, SurveyedNode, setup_tasks},
     },
 };
@@ -46,6 +48,7 @@ pub fn as_sh(
     for node in surveys.values_mut() {
         node.facts.has_apt_lists = false;
         node.facts.dpkg_broken = !node.facts.obstacles.lacks_apt;
+        node.inputs.etcd = Arc::new(secret_settings::with_placeholders(&node.inputs.etcd));
     }
     let nodes: Vec<_> = NodeContext::all(cluster, node_files, &surveys).collect();
     let names: Vec<_> = nodes.iter().map(|node| node.member.name.as_str()).collect();
@@ -57,6 +60,7 @@ pub fn as_sh(
         .include(preamble(cluster, jump, basis, &names))
         .include(login_function(file, &nodes).unwrap_or_default())
         .include(after_function(file, &nodes).unwrap_or_default())
+        .include(secrets_function(file, &nodes).unwrap_or_default())
         .include(step_functions(cluster, &nodes))
         .var("first", first.join(" "))
         .var("others", others.join(" "))
@@ -68,8 +72,12 @@ pub fn as_sh(
 /// Defines the shell function `mirror_login`, if the mirror has a login.
 fn login_function(file: &Path, nodes: &[NodeContext<'_>]) -> Option<ScriptBuilder> {
     let mirror = nodes.first()?.files.etcd.source.mirror().filter(|url| url.login.is_some())?;
-    let (_, address) = mirror.public.split_once("://")?;
-    let variables = Script::builder().var("cluster_file", file.display()).var("mirror", address);
+    let (scheme, address) = mirror.public.split_once("://")?;
+    let variables = Script::builder()
+        .var("cluster_file", file.display())
+        .var("login_file", file.with_file_name(LOGIN_FILE).display())
+        .var("scheme", scheme)
+        .var("mirror", address);
     Some(variables.include(include_str!("shell_script/mirror_login.sh")))
 }
 
@@ -79,6 +87,14 @@ fn after_function(file: &Path, nodes: &[NodeContext<'_>]) -> Option<ScriptBuilde
     let variables =
         Script::builder().var("cluster_file", file.display()).var("after_sha256", command.digest());
     Some(variables.include(include_str!("shell_script/after_command.sh")))
+}
+
+/// Defines the shell function `with_secrets` as the filter of all scripts, if a setting has a secret.
+fn secrets_function(file: &Path, nodes: &[NodeContext<'_>]) -> Option<ScriptBuilder> {
+    let flags = secret_settings::flags(&nodes.first()?.files.etcd).join(" ");
+    let variables =
+        Script::builder().var("cluster_file", file.display()).var("secret_flags", &flags);
+    (!flags.is_empty()).then(|| variables.include(include_str!("shell_script/with_secrets.sh")))
 }
 
 /// Defines one shell function for each step, which prints that step's script for a node.
@@ -130,6 +146,7 @@ fn preamble(cluster: &Cluster, jump: Option<&str>, basis: Basis, names: &[&str])
             ("MEMBERS", &members),
             ("NODES", &names.join(" ")),
             ("FRAME", &here_doc(FRAME)),
+            ("ROOT_SHELL", &here_doc(&format!("{}\n", unlogged_sudo::root_or_sudo()))),
             ("LOGINS", &logins),
             ("BASIS", &basis),
         ],

@@ -10,7 +10,7 @@ use super::{
     records::{Origin, Records},
 };
 use crate::{
-    cluster::{MemberName, etcd::variable},
+    cluster::{MemberName, etcd::variable, secret_setting},
     event::words::{count, list},
     logic::{
         findings::{Diagnosis, Key, found, values},
@@ -162,7 +162,9 @@ impl<'a> Drift<'a> {
         let nodes = if is_everywhere { "the nodes".to_owned() } else { list(only_on) };
 
         let name = name(subject);
-        let [on_nodes, wanted] = [old, new].map(|value| value.as_deref().unwrap_or("not set"));
+        let [on_nodes, wanted] = [old, new].map(|value| {
+            value.as_deref().map_or("not set".into(), |value| secret_setting::shown(name, value))
+        });
         match subject {
             Subject::Process => {
                 format!("the etcd on {nodes} has not restarted since its settings changed")

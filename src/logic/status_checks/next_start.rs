@@ -6,7 +6,7 @@ use itertools::Itertools;
 
 use super::Observed;
 use crate::{
-    cluster::{MemberName, etcd::variable},
+    cluster::{MemberName, etcd::variable, secret_setting},
     event::words::list,
     logic::{
         findings::{Diagnosis, Key, found, values},
@@ -84,7 +84,9 @@ pub(super) fn findings(observed: &Observed<'_>, age: FolderAge) -> Vec<Diagnosis
         let refused = &report.next_start.refused;
         if !refused.is_empty() {
             let settings = &report.files.values.settings;
-            let line = |key| Some(format!("{key}={}", settings.get(key)?));
+            let line = |key: &String| {
+                Some(format!("{key}={}", secret_setting::shown(key, settings.get(key)?)))
+            };
             let lines = refused.iter().filter_map(line).join(" with ");
             refusals.entry((lines, refused.iter().all(is_in_file))).or_default().push(node);
         }

@@ -6,7 +6,10 @@ use itertools::Itertools;
 use openssl::base64::decode_block;
 
 use crate::{
-    cluster::{Address, Cluster, Etcd, EtcdVersion, etcd::variable, releases::Feature},
+    cluster::{
+        Address, Cluster, Etcd, EtcdVersion, etcd::variable, releases::Feature,
+        secret_setting::stand_in,
+    },
     logic::{
         script::{
             Script, ScriptBuilder,
@@ -177,11 +180,12 @@ pub fn check_flags(process: &Process, settings: &BTreeMap<String, String>) -> Sc
     script.build().with_timeout(Duration::from_mins(1))
 }
 
-/// Settings as quoted command-line flags.
+/// Settings as quoted command-line flags, without their secrets.
 pub(crate) fn flags<'a>(settings: impl Iterator<Item = (&'a String, &'a String)>) -> String {
     // etcd ignores an empty variable, but not an empty flag.
     let set = settings.filter(|(_, value)| !value.is_empty());
-    set.map(|(flag, value)| quote(&format!("--{flag}={value}")).into_owned()).join(" ")
+    set.map(|(flag, value)| quote(&format!("--{flag}={}", stand_in(flag, value))).into_owned())
+        .join(" ")
 }
 
 impl Inspection {

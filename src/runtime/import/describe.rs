@@ -14,6 +14,7 @@ use crate::{
         Address, Cluster, ClusterName, Etcd, EtcdVersion, Login, Member, MemberName, TlsPaths,
         Token,
         file::{self, flag_name},
+        secret_setting,
     },
     event::observation::KnownMember,
     logic::{
@@ -267,7 +268,8 @@ impl Discovery {
             let is_word = flag.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
             self.etcd.settings.insert(flag.clone(), value.clone());
             let has_path = value.split([',', '=']).any(|part| part.starts_with('/'));
-            if !is_shared || !is_word || has_path || self.validate().is_err() {
+            let is_secret = secret_setting::is_secret(&flag, value);
+            if !is_shared || !is_word || has_path || is_secret || self.validate().is_err() {
                 self.etcd.settings.remove(&flag);
                 left_out.insert(flag);
             }

@@ -136,6 +136,7 @@ fn hostile_secret_and_local_settings_stay_out_of_the_file() {
         set(node, "ETCD_MAX_WALS", &n.to_string());
         set(node, "ETCD_CLIENT_CRL_FILE", "/tls/crl.pem");
         set(node, "ETCD_ROOT_PASSWORD", "hunter2");
+        set(node, "ETCD_DISTRIBUTED_TRACING_ADDRESS", "http://jo:hunter2@t");
         set(node, "ETCD_INITIAL_CLUSTER_TOKEN", "a\"\n[ssh]");
         set(node, "ETCD_CORS", "a # [b]");
     });
@@ -143,8 +144,8 @@ fn hostile_secret_and_local_settings_stay_out_of_the_file() {
     let (read, etcd) = file::read_all(&found.text(), Path::new("/prod"), None).unwrap();
     assert_eq!(etcd.settings.values().collect::<Vec<_>>(), ["a # [b]", "5000"]);
     assert_eq!(read.cluster.token.as_str(), "etcd-cluster");
-    let note = "These settings stay on the nodes, outside the file: client-crl-file, log-level, \
-                max-wals, x = 1 #.";
+    let note = "These settings stay on the nodes, outside the file: client-crl-file, \
+                distributed-tracing-address, log-level, max-wals, x = 1 #.";
     assert_eq!(found.notes, [note]);
 }
 

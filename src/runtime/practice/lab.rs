@@ -19,12 +19,13 @@ use crate::{
     },
     cluster::{
         Address, Cluster, Etcd, EtcdVersion, Login, Member, TlsPaths, etcd::Source, file,
-        url_login::SplitUrl,
+        url_login::LOGIN_FILE,
     },
     pki::{
         Validity, gitignore,
         set::{Pairs, issue_for},
     },
+    runtime::mirror_login,
 };
 
 /// Written last, so its presence means that the lab is complete.
@@ -55,24 +56,24 @@ pub(super) fn provision(
     let cluster = cluster(lab_dir, settings, machines)?;
     issue_certificates(lab_dir, &cluster)?;
     let etcd = etcd.unwrap_or_default();
-    let mode = if options.has_mirror_login() { 0o600 } else { 0o644 };
-    lab_dir.write(CLUSTER_FILE, file::write_all(&cluster, &etcd).as_bytes(), mode)
+    add_mirror_login(options)?;
+    lab_dir.write(CLUSTER_FILE, file::write_all(&cluster, &etcd).as_bytes(), 0o644)
 }
 
-/// Completes the cluster file after another process has built the machines. That process gets the
-/// mirror without its login, because sudo logs its command line.
+/// Saves the mirror's login, if it has one. Another process that builds the machines gets the mirror
+/// without its login, because sudo logs its command line.
 ///
 /// # Errors
 /// If the file cannot be read or replaced.
 pub fn add_mirror_login(options: &Options) -> Result<(), Error> {
-    let Some((_, Source::Mirror(url))) = &options.etcd else { return Ok(()) };
+    let (Some((_, source)), true) = (&options.etcd, options.has_mirror_login()) else {
+        return Ok(());
+    };
     let Some(lab_dir) = LabDir::open(&options.dir) else { return Ok(()) };
 
-    let path = lab_dir.file(CLUSTER_FILE);
-    let old = input_file::read_text(&path, FileKind::CLUSTER).with_path(&path)?;
-    let line = |url: &str| format!("source = \"{url}\"");
-    let new = old.replacen(&line(&SplitUrl::new(url).public), &line(url), 1);
-    if new == old { Ok(()) } else { lab_dir.write(CLUSTER_FILE, new.as_bytes(), 0o600) }
+    let path = lab_dir.file(LOGIN_FILE);
+    mirror_login::save(lab_dir.dir(), source).with_path(&path)?;
+    lab_dir.chown_to_owner(&path)
 }
 
 fn issue_certificates(lab_dir: &LabDir, cluster: &Cluster) -> Result<(), Error> {

@@ -40,7 +40,7 @@ pub enum SudoError {
     /// sudo has an I/O log, and the pipes that keep secrets out of it do not work.
     #[error(
         "sudo would log private keys, because quorate cannot use a named pipe in /dev/shm or /tmp \
-         ({message}); log in as root, or add to sudoers: Defaults:{user} !log_input, !log_output"
+         ({message}); log in as root, or add `Defaults:{user} !log_input, !log_output` to sudoers"
     )]
     Logged {
         user: String,

@@ -298,7 +298,7 @@ pub(crate) fn a_user_is_told_that_machines_belong_to_root(lab: &Lab) {
     session.wait_for(&sentence);
 }
 
-pub(crate) fn a_mirrors_login_reaches_the_cluster_file_but_not_sudo(lab: &Lab) {
+pub(crate) fn a_mirrors_login_reaches_its_own_file_but_not_sudo(lab: &Lab) {
     // Writes the files of a build, with its last argument as the source.
     const SUDO: &str = r#"#!/bin/sh
 echo "$@" >>~/arguments
@@ -316,5 +316,5 @@ echo "source = \"$source\"" >~/lab/cluster.toml
 
     let arguments = user.sh("cat ~/arguments").stdout;
     assert!(arguments.contains("127.0.0.1:9") && !arguments.contains("sesame"), "{arguments}");
-    user.sh("cat $(find ~/lab/cluster.toml -perm 600) </dev/null").assert_prints(source);
+    user.sh("cat $(find ~/lab/mirror-login -perm 600) </dev/null").assert_prints(source);
 }

@@ -30,14 +30,17 @@ const SUDO_PASSWORD: &str = "Zq~sudo";
 /// Typed before a one-time code, whose digits alone could occur by chance.
 const PIN: &str = "Zq~pin";
 const WRONG_PASSWORD: &str = "Zq~wrong";
-
-const COMMIT_WARNING: &str = "do not commit";
+const AFTER_PASSWORD: &str = "Zq~after";
+const STORE_PASSPHRASE: &str = "Zq~store";
+/// Begins the secrets in `[etcd.settings]`, which the nodes' settings have to have.
+const SETTING_SECRET: &str = "Zq~setting";
 
 pub(crate) fn promise_6_no_secret_reaches_an_output_a_file_or_a_command_line(lab: &Lab) {
     lab.run_on_all(&format!(
         "set -e; rm -f /root/*.pem\n\
          useradd --create-home --groups sudo ops; echo 'ops:{LOGIN_PASSWORD}' | chpasswd\n\
          echo 'PasswordAuthentication yes' >/etc/ssh/sshd_config.d/00-ops.conf\n\
+         echo 'Defaults log_input, log_output, !compress_io' >/etc/sudoers.d/audit\n\
          systemctl try-restart ssh\n"
     ));
     let mirror = private_mirror(lab.own_address(), releases(), &format!("jo:{MIRROR_PASSWORD}"));
@@ -46,11 +49,15 @@ pub(crate) fn promise_6_no_secret_reaches_an_output_a_file_or_a_command_line(lab
 
     fail_to_download(&mut audit, &source);
     plan_and_export(&mut audit, &source);
+    change_secrets(&mut audit);
+    sort_a_key_store(&mut audit);
     import_with_passwords(&mut audit);
     audit.run("reset lab.toml --plain --packages --confirm practice", 0);
 
     leave_a_draft(&mut audit, &source);
     set_up_in_the_wizard(&mut audit, &source);
+    export_last_run(&mut audit, "setup");
+    use_a_clone(&mut audit, &source);
     diagnose_and_share(&mut audit);
     audit.finish();
 }
@@ -59,6 +66,9 @@ pub(crate) fn promise_6_no_secret_reaches_an_output_a_file_or_a_command_line(lab
 fn write_file(audit: &Audit<'_>, source: &str) {
     let mut file = Scenario::file_only(audit.lab, 3);
     file.add_line("etcd", &format!("version = \"{VERSION}\"\nsource = \"{source}\""));
+    file.add_line("etcd.settings", &format!("discovery-password = '{SETTING_SECRET}-1'"));
+    let after = format!("RESTIC_PASSWORD={AFTER_PASSWORD} true");
+    file.backup = Some(format!("schedule = 'daily'\nafter = '{after}'"));
     fs::copy(file.save(), audit.home().join("lab.toml")).expect("a copy");
 }
 
@@ -82,12 +92,93 @@ fn plan_and_export(audit: &mut Audit<'_>, source: &str) {
     for form in ["-v", "--json", "--as puppet"] {
         assert!(audit.run(&format!("plan lab.toml {form}"), 0).contains("$mirror_login"));
     }
-    assert!(audit.run("plan lab.toml --live --save", 0).contains(COMMIT_WARNING));
+    audit.run("plan lab.toml --live --save", 0);
 
     let script = audit.run("plan lab.toml --as sh", 0).replace('\r', "");
     fs::write(audit.home().join("setup.sh"), script).expect("a file");
     let session = audit.spawn(&["sh", "setup.sh"]);
     audit.wait(session, 0);
+}
+
+/// The old and the new values are compared, and a member that does not start is diagnosed.
+fn change_secrets(audit: &mut Audit<'_>) {
+    assert!(audit.run("up lab.toml --plain -v --yes", 0).contains("healthy"));
+    shell(audit.home(), &format!("sed -i 's/{SETTING_SECRET}-1/{SETTING_SECRET}-2/' lab.toml"));
+    for form in ["-v", "--json", "--save"] {
+        let plan = audit.run(&format!("plan lab.toml --live {form}"), 0);
+        assert!(plan.contains("ETCD_DISCOVERY_PASSWORD=…"), "{plan}");
+    }
+    audit.run("up lab.toml --json --yes", 0);
+    export_last_run(audit, "change");
+
+    audit.lab.run_on(
+        N2,
+        &format!("sed -i 's/{SETTING_SECRET}-2/{SETTING_SECRET}-3/' /etc/default/etcd\n"),
+    );
+    for command in ["status lab.toml -v", "status lab.toml --json", "check lab.toml --plain -v"] {
+        let session = audit.quorate(command);
+        assert!(audit.finish_session(session).1.contains("discovery-p"), "{command}");
+    }
+
+    let drop_in = "/etc/systemd/system/etcd.service.d/fail.conf";
+    let write = format!(
+        "mkdir -p $(dirname {drop_in}); printf '[Service]\\nExecStartPre=/bin/false' >{drop_in}"
+    );
+    audit.lab.run_on(N2, &format!("{write}; systemctl daemon-reload; ! systemctl restart etcd\n"));
+    let session = audit.quorate("check lab.toml --plain -v");
+    assert!(audit.finish_session(session).1.contains("fail.conf"));
+    audit.lab.run_on(N2, &format!("rm {drop_in}; systemctl daemon-reload\n"));
+    audit.run("up lab.toml --plain -v --yes", 0);
+
+    // etcd refuses a proxy together with a password.
+    let proxy = format!("discovery-proxy = \"http://jo:{SETTING_SECRET}@127.0.0.1:9\"");
+    shell(audit.home(), &format!("sed -i 's|^discovery-password.*|{proxy}|' lab.toml"));
+    for form in ["-v", "--as sh", "--as puppet"] {
+        assert!(audit.run(&format!("plan lab.toml {form}"), 0).contains("ETCD_DISCOVERY_PROXY"));
+    }
+    audit.run("up lab.toml --plain -v --yes", 0);
+}
+
+fn export_last_run(audit: &mut Audit<'_>, name: &str) {
+    for format in ["md", "cast", "html", "svg"] {
+        audit.run(&format!("export last {name}.{format}"), 0);
+    }
+    audit.run("report last --commands", 0);
+}
+
+fn sort_a_key_store(audit: &mut Audit<'_>) {
+    let folder = audit.lab.dir().display();
+    shell(
+        audit.home(),
+        &format!(
+            "openssl pkcs12 -export -in {folder}/kubernetes.pem -inkey {folder}/kubernetes-key.pem \
+             -certfile {folder}/ca.pem -passout 'pass:{STORE_PASSPHRASE}' -out store.p12"
+        ),
+    );
+    let answers = [("store.p12", WRONG_PASSWORD), ("store.p12", STORE_PASSPHRASE)];
+    audit.answer("certs sort store.p12 lab.toml --into sorted", &answers, 0);
+}
+
+/// A clone has no login. It is told where to put one, and git then ignores that file too.
+fn use_a_clone(audit: &mut Audit<'_>, source: &str) {
+    let lab = audit.lab;
+    let identity = lab.dir().join("id_ed25519");
+    shell(
+        audit.home(),
+        &format!(
+            "mkdir clone; cd icc-etcd; git init -q; git add -A; git checkout-index -a --prefix=../clone/\n\
+             rm -rf .git; cp *-key.pem ../clone; cd ../clone; test ! -e mirror-login\n\
+             sed -i 's/{VERSION}/3.6.17/; /^\\(ssh_\\)\\?user = /d; s|^.ssh.$|&\\nuser = \"root\"\\nidentity = \"{}\"|' cluster.toml",
+            identity.display()
+        ),
+    );
+    let output = audit.run("plan clone/ --live", 3);
+    assert!(output.contains("into the file mirror-login"), "{output}");
+
+    let (server, _) = source.split_once("/v{").expect("a path");
+    fs::write(audit.home().join("clone/mirror-login"), server).expect("a file");
+    let session = audit.quorate("plan clone/ --live");
+    assert!(!audit.finish_session(session).1.contains("is denied"));
 }
 
 fn import_with_passwords(audit: &mut Audit<'_>) {
@@ -134,7 +225,7 @@ fn walk_to_etcd_page(audit: &Audit<'_>, source: &str) -> Session {
     session.choose(UP, "▸ Create a new CA");
     continue_to(&mut session, ETCD_PAGE);
     wizard::change_settings(&mut session, &[("Release from", source)]);
-    session.wait_for(COMMIT_WARNING);
+    session.wait_for("…@");
     session
 }
 
@@ -160,10 +251,6 @@ fn set_up_in_the_wizard(audit: &mut Audit<'_>, source: &str) {
 }
 
 fn diagnose_and_share(audit: &mut Audit<'_>) {
-    for command in ["export last run.md", "export last run.cast", "report last"] {
-        audit.run(command, 0);
-    }
-
     let drop_in = "/etc/systemd/system/etcd.service.d/proxy.conf";
     audit.lab.run_on(
         N1,

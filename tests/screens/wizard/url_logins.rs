@@ -23,10 +23,10 @@ fn checked_screen(model: &Model) -> String {
 }
 
 #[test]
-fn the_wizard_warns_and_asks_again_for_the_login_that_its_draft_leaves_out() {
+fn the_wizard_asks_again_for_the_login_that_its_draft_leaves_out() {
     let mut model = wizard::etcd();
     model.answers.etcd.field_mut(Setting::Source).set(URL);
-    assert!(checked_screen(&model).contains("do not commit"));
+    assert!(!checked_screen(&model).contains("do not commit"));
     assert_eq!(
         Draft::unless_empty(&model, &model.answers).expect("a draft").etcd["source"],
         HIDDEN
@@ -38,7 +38,7 @@ fn the_wizard_warns_and_asks_again_for_the_login_that_its_draft_leaves_out() {
 }
 
 #[test]
-fn an_upgrade_hides_the_password_after_every_key_and_warns() {
+fn an_upgrade_hides_the_password_after_every_key() {
     let mut model = upgrading();
     type_text(&mut model, "\t");
     for ch in URL.chars() {
@@ -46,7 +46,7 @@ fn an_upgrade_hides_the_password_after_every_key_and_warns() {
         checked_screen(&model);
     }
     let screen = checked_screen(&model);
-    assert!(screen.contains(HIDDEN) && screen.contains("do not commit"), "{screen}");
+    assert!(screen.contains(HIDDEN) && !screen.contains("do not commit"), "{screen}");
 }
 
 #[test]

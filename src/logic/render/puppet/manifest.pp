@@ -5,6 +5,7 @@
 @COPIES@
 @MIRROR_LOGIN@
 @AFTER@
+@SECRETS@
 #
 # Then run `puppet apply` with it on every machine, in any order. It never replaces a file's
 # content and never restarts etcd. For later changes, use `quorate up`.

@@ -1,10 +1,13 @@
 //! The Puppet resources of one node, in order. Contents and scripts come from the setup tasks.
 
+use std::sync::Arc;
+
 use super::syntax::Resource;
 use crate::{
-    cluster::{EtcdVersion, releases::Feature},
+    cluster::{EtcdVersion, etcd::variable, releases::Feature},
     event::Step,
     logic::{
+        render::secret_settings,
         script::{
             LocalFile, Script, Task,
             layout::{
@@ -13,9 +16,10 @@ use crate::{
             },
         },
         steps::{
-            NodeContext,
+            NodeContext, NodeInputs,
             backup::schedule,
             configure::{data_dir, env_file, etcdctl_profile},
+            files::DURABLE,
             firewall,
             install::{apt, drop_in, tarball},
             node_lock,
@@ -39,7 +43,10 @@ pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
     resources.extend(node.files.root_user.iter().map(|root| file(ROOT_USER_CERT, &root.cert)));
 
     // The settings come first: the package brings a file of its own, which would never be replaced.
-    resources.push(file(layout::ENV_FILE, &env_file::content(node)));
+    let etcd = Arc::new(secret_settings::with_placeholders(&node.inputs.etcd));
+    let inputs = &NodeInputs { etcd, ..node.inputs.clone() };
+    resources.push(file(layout::ENV_FILE, &env_file::content(&NodeContext { inputs, ..*node })));
+    resources.extend(secret_settings::flags(&node.files.etcd).map(fill_secret));
     resources.extend(match node.release() {
         Some(version) => release(node, version),
         None => package(node),
@@ -70,6 +77,26 @@ pub(super) fn keys<'a>(
     let client = node.files.client.as_ref().map(|client| (CLIENT_KEY, &client.key));
     let root_user = node.files.root_user.as_ref().map(|root| (ROOT_USER_KEY, &root.key));
     [(KEY, &node.files.key)].into_iter().chain(client).chain(root_user)
+}
+
+/// Where the user puts the value of a setting that has a secret.
+pub(super) fn secret_file(flag: &str) -> String {
+    format!("/root/etcd-{flag}")
+}
+
+/// Runs only while the settings have the placeholder, so that Puppet never undoes a later change.
+fn fill_secret(flag: &str) -> Resource {
+    let placeholder = secret_settings::placeholder(flag);
+    let command = Script::builder()
+        .var("flag", flag)
+        .var("secret_file", secret_file(flag))
+        .var("settings", layout::ENV_FILE)
+        .var("placeholder", format!("{}=\"{placeholder}\"", variable(flag)))
+        .include(DURABLE)
+        .include(include_str!("fill_secret.sh"));
+    Resource::new("exec", &format!("Set {flag}"))
+        .with_text("command", &format!("secret {flag}"), &String::from(command))
+        .with("onlyif", &format!("grep -qF '{placeholder}' {}", layout::ENV_FILE))
 }
 
 /// Fails before any change, unless the machine is bare or was set up from this manifest.

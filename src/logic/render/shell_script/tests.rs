@@ -308,6 +308,57 @@ fn a_key_that_has_changed_since_is_not_sent() {
 }
 
 #[test]
+fn promise_6_the_script_reads_passwords_from_the_clusters_folder() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = |name: &str| dir.path().join(name);
+    std::fs::write(path("ssh"), "#!/bin/sh\ncat >\"$0.$$.sent\"\n").unwrap();
+    assert!(Command::new("chmod").arg("+x").arg(path("ssh")).status().unwrap().success());
+    std::fs::write(path("key"), KEY).unwrap();
+
+    let settings = [("discovery-password", "Zq^ &1!"), ("discovery-proxy", "http://jo:Zq2@p")];
+    let etcd = Arc::new(crate::cluster::Etcd {
+        version: Some(crate::cluster::releases::RECOMMENDED),
+        source: "https://jo:Zq3@m/etcd".parse().unwrap(),
+        settings: settings.map(|(flag, value)| (flag.to_owned(), value.to_owned())).into(),
+        ..Default::default()
+    });
+    let cluster = lab();
+    let member = &cluster.members[0].name;
+    let files = NodeFiles { etcd: Arc::clone(&etcd), ..node_files(&path("key")) };
+    let mut node = SurveyedNode::from(Facts::assumed(Release::Bookworm));
+    node.inputs.etcd = etcd;
+    let (files, nodes) = ([(member.clone(), files)].into(), [(member.clone(), node)].into());
+    let text = as_sh(&path("cluster.toml"), None, &cluster, &files, &nodes, Basis::Surveyed);
+    assert!(!text.contains("Zq"));
+    std::fs::write(path("script"), text).unwrap();
+
+    let search_path = format!("{}:{}", dir.path().display(), std::env::var("PATH").unwrap());
+    let run = || Command::new("/bin/sh").arg(path("script")).env("PATH", &search_path).output();
+    let refusal = || String::from_utf8(run().unwrap().stderr).unwrap();
+    let toml = "source = 'https://m/etcd'\n# discovery-proxy = 'old'\ndiscovery-password = 'Zq^ &1!' # ours\n";
+    std::fs::write(path("cluster.toml"), toml).unwrap();
+    assert!(refusal().contains("mirror-login has a login for m/etcd"));
+    std::fs::write(path("mirror-login"), "https://jo:other@m.example\nhttps://jo:Zq3@m\n").unwrap();
+    assert!(refusal().contains("no plain value for discovery-proxy"));
+
+    let proxy = "\"ETCD_DISCOVERY_PROXY\"=\"http://jo:Zq2@p\"\n";
+    std::fs::write(path("cluster.toml"), format!("{toml}{proxy}")).unwrap();
+    assert!(run().unwrap().status.success());
+    let files = std::fs::read_dir(dir.path()).unwrap().map(|entry| entry.unwrap().path());
+    let sent = files.filter(|file| file.extension().is_some_and(|end| end == "sent"));
+    let sent: String = sent.map(|file| std::fs::read_to_string(file).unwrap()).collect();
+    assert_valid_sh(&sent);
+    for line in [
+        "\nETCD_DISCOVERY_PASSWORD=\"Zq^ &1!\"\n",
+        "\nETCD_DISCOVERY_PROXY=\"http://jo:Zq2@p\"\n",
+        "\nmirror_login='jo:Zq3'\n",
+    ] {
+        assert!(sent.contains(line), "{line}");
+    }
+    assert!(!sent.contains("<secret "));
+}
+
+#[test]
 fn the_frame_probes_before_and_after_a_change() {
     let run = |probe: &str, change: &str| {
         let text = format!(

@@ -7,8 +7,8 @@
 #   sh THIS_FILE
 #
 # It checks each task first, runs it only if needed, and checks it again, so a second run changes
-# nothing. Nothing is deleted. This file contains no secrets: the key is read from its own file when
-# it is sent.
+# nothing. Nothing is deleted. This file contains no secrets: keys and passwords are read from their
+# files when they are sent.
 #
 # For @BASIS@.
 # If a machine is different, the script stops. Then create a new one: quorate plan --live --as sh
@@ -19,9 +19,9 @@ export LC_ALL=C
 umask 077
 trap 'echo "stopped; commands that are already running will finish" >&2; exit 130' HUP INT TERM
 
-# on NODE: runs the script on standard input there, as root.
+# on NODE: runs the script on standard input there, as root. Named pipes keep the key out of sudo's I/O log.
 on() {
-  sh='exec sh -c '\''[ "$(id -u)" = 0 ] && exec sh -s; exec sudo -n sh -s'\'
+  IFS= read -r sh @ROOT_SHELL@
   case $1 in
 @LOGINS@
   esac
@@ -38,8 +38,9 @@ frame() {
 }
 
 # run STEP NODE: the commands are sent inside a function, so nothing runs if the connection breaks.
+filter='cat'
 run() {
-  { printf 'node=%s\n' "$2" && frame && echo 'all() {' && "$1" "$2" && printf '}\nall\n'; } | on "$2"
+  { printf 'node=%s\n' "$2" && frame && echo 'all() {' && "$1" "$2" && printf '}\nall\n'; } | $filter | on "$2"
   status=$?
   [ "$status" -ne 255 ] || echo "$2: $1 FAILED, no connection"
   return "$status"

@@ -8,7 +8,7 @@ use std::{
 
 use tempfile::TempDir;
 
-use super::MARKER;
+use super::{MARKER, SETTING_SECRET};
 use crate::{
     shared::session::Session,
     support::{
@@ -18,9 +18,8 @@ use crate::{
 };
 
 const STRACE_OPTIONS: &str = "-f -qq -e trace=execve -e signal=none -s 100000 -A -o";
-/// The user's own file, and the two that quorate has warned about.
-const FILES_WITH_PASSWORD: [&str; 3] =
-    ["lab.toml", "practice/cluster.toml", "icc-etcd/cluster.toml"];
+/// The user's own file, and those for a mirror's login.
+const FILES_WITH_PASSWORD: [&str; 3] = ["lab.toml", "icc-etcd/mirror-login", "clone/mirror-login"];
 
 pub(super) struct Audit<'a> {
     pub(super) lab: &'a Lab,
@@ -104,14 +103,20 @@ impl<'a> Audit<'a> {
 
     /// Returns the program's output.
     #[track_caller]
-    pub(super) fn wait(&mut self, mut session: Session, code: u32) -> String {
-        let (actual, screen) = session.wait_for_exit();
-        assert_eq!(actual, code, "{screen}");
+    pub(super) fn wait(&mut self, session: Session, code: u32) -> String {
+        let (actual, output) = self.finish_session(session);
+        assert_eq!(actual, code, "{output}");
+        output
+    }
 
+    /// Returns the program's exit code and output.
+    #[track_caller]
+    pub(super) fn finish_session(&mut self, mut session: Session) -> (u32, String) {
+        let (code, _) = session.wait_for_exit();
         let shown = session.frames().concat() + &session.raw_text();
         assert_lacks("the output", &shown, &[MARKER.to_owned()]);
         self.shown += &shown;
-        session.raw_text()
+        (code, session.raw_text())
     }
 
     pub(super) fn finish(self) {
@@ -126,7 +131,8 @@ impl<'a> Audit<'a> {
         assert_lacks("the output", &self.shown, &secrets);
         assert!(read(&self.home().join("arguments")).contains(r#"["curl""#));
         let exempt = FILES_WITH_PASSWORD.map(|name| self.home().join(name));
-        for path in others.iter().filter(|path| !exempt.contains(path)) {
+        let is_searched = |path: &&PathBuf| !exempt.contains(path) && !path.ends_with("store.p12");
+        for path in others.iter().filter(is_searched) {
             assert_lacks(&path.to_string_lossy(), &read(path), &secrets);
         }
         self.search_nodes(&secrets);
@@ -140,11 +146,17 @@ impl<'a> Audit<'a> {
             assert_lacks(&format!("the command lines on {node}"), &arguments, secrets);
         }
 
-        // In binary files, the marker occurs by chance.
+        for (node, log) in self.lab.run_on_all("find /var/log/sudo-io -type f -exec cat {} +\n") {
+            assert!(log.contains(":ops:"), "sudo has no log on {node}");
+            assert_lacks(&format!("sudo's log on {node}"), &log, secrets);
+        }
+
+        // In binary files, the marker occurs by chance. etcd itself logs its settings.
         let found = self.lab.run_on_all(&format!(
             "journalctl --all >/run/journal.txt\n\
-             grep -rlIFs -D skip --exclude='*-key.pem*' -f - /etc /home /root /opt /run /tmp /var \
-             /usr/local /dev/shm <<'END' || :\n{}\nEND\n",
+             grep -rIFs -D skip --exclude='*-key.pem*' --exclude='quorate-backup.after*' -f - /etc /home /root /opt /run /tmp /var \
+             /usr/local /dev/shm <<'END' |\n{}\nEND\n\
+             grep -vE '^(/etc/default/etcd[^:]*:|/run/journal.txt:.* etcd\\[).*{SETTING_SECRET}' || :\n",
             secrets.join("\n")
         ));
         assert!(found.values().all(String::is_empty), "{found:?}");

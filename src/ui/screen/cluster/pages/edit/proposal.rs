@@ -13,7 +13,12 @@ use super::{
 use crate::{
     app::edits::{ClusterFile, EditJob},
     base::units::TimeStyle,
-    cluster::{backup::DEFAULT_DIR, etcd, file::edit::Edit, url_login},
+    cluster::{
+        backup::DEFAULT_DIR,
+        etcd,
+        file::edit::Edit,
+        secret_setting::{is_secret, shown},
+    },
     event::words::capitalize,
     logic::{machine_list::Machine, spec::Spec, steps::Request},
     pki::Validity,
@@ -83,8 +88,8 @@ fn setting_help(file: &ClusterFile) -> String {
         return help.to_owned();
     }
 
-    let list = settings.iter().map(|(flag, value)| format!("{flag} = {value}")).join(", ");
-    format!("{help} The file has {}.", url_login::hide(&list))
+    let entry = |(flag, value): (&String, &String)| format!("{flag} = {}", shown(flag, value));
+    format!("{help} The file has {}.", settings.iter().map(entry).join(", "))
 }
 
 /// Turns the answers into an edit of the cluster file.
@@ -200,9 +205,7 @@ pub(super) fn outcome(jobs: &[EditJob], cx: &Context) -> Option<String> {
 
 pub(super) fn new_warnings(before: &str, after: &str) -> Result<Vec<String>, String> {
     let old = warnings(before)?;
-    let mut new = warnings(after)?;
-    let mut added = after.lines().filter(|line| !before.contains(line));
-    new.extend(added.find_map(|line| url_login::commit_warning("the cluster file", line)));
+    let new = warnings(after)?;
     Ok(new.iter().filter(|warning| !old.contains(warning)).map(|w| sentence(w)).collect())
 }
 
@@ -211,7 +214,14 @@ pub(super) fn new_warnings(before: &str, after: &str) -> Result<Vec<String>, Str
 fn warnings(text: &str) -> Result<Vec<String>, String> {
     let dir = Path::new("/");
     let spec = Spec::parse(text, dir, Some(dir));
-    spec.map(|spec| spec.warnings()).map_err(|error| sentence(&error.problem))
+    let spec = spec.map_err(|error| sentence(&error.problem))?;
+
+    let mut warnings = spec.warnings();
+    let secrets = spec.etcd.settings.iter().filter(|(flag, value)| is_secret(flag, value));
+    warnings.extend(secrets.map(|(flag, _)| {
+        format!("the cluster file gets the secret in {flag}; do not commit or share it")
+    }));
+    Ok(warnings)
 }
 
 pub(super) fn sentence(clause: &dyn ToString) -> String {

@@ -5,9 +5,7 @@ use std::collections::BTreeMap;
 use super::{cluster, purpose, version};
 pub use crate::logic::record::wizard::SurveySummary;
 use crate::{
-    cluster::{
-        Address, Cluster, Etcd, EtcdVersion, Identity, MemberName, etcd::Source, kubeadm, url_login,
-    },
+    cluster::{Address, Cluster, EtcdVersion, Identity, MemberName, kubeadm},
     event::{Severity, observation::room, words::count},
     logic::{
         findings::Diagnosis,
@@ -151,9 +149,6 @@ pub fn warnings(answers: &Answers) -> Vec<String> {
     let state = &answers.etcd;
 
     let mut warnings = Vec::new();
-    if let Ok(Etcd { source: Source::Mirror(url), .. }) = state.etcd() {
-        warnings.extend(url_login::commit_warning("cluster.toml", &url).map(|clause| clause + "."));
-    }
     if let Ok(release) = version::release(state)
         && let Some(version) = release.or_else(|| package_version(answers))
         && purpose::is_for_kubeadm(state)
