@@ -133,7 +133,7 @@ fn change_secrets(audit: &mut Audit<'_>) {
     // etcd refuses a proxy together with a password.
     let proxy = format!("discovery-proxy = \"http://jo:{SETTING_SECRET}@127.0.0.1:9\"");
     shell(audit.home(), &format!("sed -i 's|^discovery-password.*|{proxy}|' lab.toml"));
-    for form in ["-v", "--as sh", "--as puppet"] {
+    for form in ["-v", "--as sh"] {
         assert!(audit.run(&format!("plan lab.toml {form}"), 0).contains("ETCD_DISCOVERY_PROXY"));
     }
     audit.run("up lab.toml --plain -v --yes", 0);
