@@ -9,7 +9,11 @@ use super::{Host, TIMEOUT, quorum_check};
 use crate::{
     event::Step,
     logic::{
-        script::{Script, ScriptBuilder, Task, layout::STATE_DIR, task_name},
+        script::{
+            Script, ScriptBuilder, Task,
+            layout::{BACKUP_AFTER, STATE_DIR},
+            task_name,
+        },
         steps::{
             NodeContext,
             files::DURABLE,
@@ -97,6 +101,7 @@ fn clear_machine(
     );
     let change = functions
         .var("ids_hex", wal::ids_hex(departure.id, departure.cluster))
+        .var("after_file", BACKUP_AFTER)
         .var("peer_url", departure.address.peer_url())
         .include(READ_SETTINGS)
         .include(include_str!("disable.sh"));

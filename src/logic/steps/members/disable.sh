@@ -6,6 +6,8 @@ else
   echo "$settings" | grep -qxF "ETCD_INITIAL_ADVERTISE_PEER_URLS=$peer_url"
 fi || { echo 'that machine has neither the data nor the settings of the member'; exit 1; }
 systemctl disable -q --now quorate-backup.timer 2>/dev/null
+# The command in `after` may have the password of the off-site backups.
+rm -f "$after_file"
 SYSTEMCTL_SKIP_SYSV=1 systemctl disable -q etcd && systemctl stop --no-block etcd
 status=$?
 delete_keys && exit "$status"
