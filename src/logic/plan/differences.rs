@@ -147,7 +147,8 @@ fn unprotected_votes(situation: Situation<'_>, members: &[MemberEntry], next: &m
     let is_listed = |id| members.iter().any(|member| member.id == id);
     let nodes = situation.nodes().filter(|(_, node)| {
         node.install_source != InstallSource::Foreign
-            && node.settings.initial != InitialState::Joined
+            // A missing settings file is written whole, by the repair.
+            && !matches!(node.settings.initial, InitialState::Joined | InitialState::Unwritten)
             && node.data.is_some_and(|data| is_listed(data.member))
     });
     let nodes: Vec<_> = nodes.map(|(index, _)| index).collect();
