@@ -7,6 +7,7 @@ pub mod address;
 pub(crate) mod application;
 pub mod backup;
 pub(crate) mod character;
+pub mod defaults;
 pub mod digest;
 pub mod etcd;
 pub(crate) mod extra_name;

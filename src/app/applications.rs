@@ -28,7 +28,7 @@ use super::{
 use crate::{
     base::file_set::{self, Replaced},
     base::input_file::real_path,
-    cluster::{ClusterName, EtcdVersion, MemberName},
+    cluster::{ClusterName, EtcdVersion, MemberName, defaults::COMPACTION_FLAG, etcd::Baseline},
     logic::{
         connect::{
             Client, ClientAccess, ClientKey, Connection, client_network,
@@ -39,9 +39,8 @@ use crate::{
         },
         findings::{Key, found, values},
         script::quote,
-        side_ports::{metrics_port, metrics_urls},
+        side_ports::{METRICS_URL, metrics_port},
         spec::Application,
-        steps::verify::history::AUTO_COMPACTION,
     },
     pki::{BadAuthority, Set, Validity, describe, files, pem},
     runtime::{
@@ -309,8 +308,9 @@ fn instructions(
 }
 
 fn has_auto_compaction(loaded: &LoadedCluster) -> bool {
-    let (flag, _) = AUTO_COMPACTION;
-    loaded.etcd.settings.get(flag).is_some_and(|retention| retention != "0")
+    // Without a lock, the folder cannot tell which defaults the cluster has.
+    let gets_default = loaded.etcd.baseline == Baseline::Safe && !super::keys::is_set_up(loaded);
+    loaded.etcd.setting(COMPACTION_FLAG).map_or(gets_default, |retention| retention != "0")
 }
 
 /// Whether an application that has had its instructions gets new TLS files, and no new settings.
@@ -343,7 +343,7 @@ fn port_follow_ups(
     let is_keyless = !connection.has_certificate();
     let mut follow_ups = Vec::new();
     if connection.client.api() == Api::Metrics && metrics_port(&loaded.etcd).is_none() {
-        follow_ups.push(FollowUp::NoMetricsPort { urls: metrics_urls(&loaded.cluster) });
+        follow_ups.push(FollowUp::NoMetricsPort { urls: METRICS_URL.to_owned() });
     }
     if is_keyless && before.is_some_and(Connection::has_certificate) {
         follow_ups.push(FollowUp::UnusedKey);

@@ -91,7 +91,10 @@ pub(crate) fn save_plan(
     };
     let cluster = folder.join(CLUSTER_FILE);
     if !same_file(&cluster, &loaded.file) && !may_have_secret(&loaded.etcd) {
-        create(&cluster, &loaded.spec.to_toml(), ArtifactError::OtherCluster)?;
+        // Outside the practice machines' folder, only this key keeps the handout's settings.
+        let mut copy = loaded.spec.clone();
+        copy.is_lab |= loaded.practice;
+        create(&cluster, &copy.to_toml(), ArtifactError::OtherCluster)?;
     }
 
     let plan = folder.join(plan_file_name(plan_id));

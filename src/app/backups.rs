@@ -7,7 +7,7 @@ use std::{
 
 use super::{Exit, Result, cluster_file::LoadedCluster, lock_file, user_files::parse_path};
 use crate::{
-    cluster::MemberName,
+    cluster::{Etcd, MemberName},
     event::Finding,
     logic::{
         findings::{Key, found, values},
@@ -97,7 +97,8 @@ pub(crate) fn nodes(loaded: &LoadedCluster, connector: Arc<SshConnector>) -> Res
 /// Access for listing files, which needs no `cluster.lock` and never prompts.
 pub(crate) fn listing_nodes(loaded: &LoadedCluster, connector: &SshConnector) -> Nodes {
     let cluster = Arc::clone(&loaded.cluster);
-    let etcd = Arc::clone(&loaded.etcd);
+    let backup = loaded.etcd.expected_backup().cloned();
+    let etcd = Arc::new(Etcd { backup, ..Etcd::clone(&loaded.etcd) });
     Nodes { cluster, etcd, locked: None, connector: Arc::new(connector.non_interactive()) }
 }
 

@@ -1,6 +1,7 @@
 //! Issues, renews, inspects and requests a cluster's certificates on this computer.
 
 pub(crate) mod ca_key;
+pub(crate) mod client_ca;
 pub mod client_expiry;
 pub mod folder_scan;
 pub(crate) mod from_nodes;
@@ -25,7 +26,7 @@ use self::{
 use super::{Exit, FailedTo, Result, cluster_file::LoadedCluster, lock_file};
 use crate::{
     base::{file_set, input_file::real_path},
-    cluster::{Member, TlsPaths, extra_name::ExtraName, url::Url},
+    cluster::{Member, TlsPaths, defaults::CLIENT_CA_FILE, extra_name::ExtraName, url::Url},
     event::words::count,
     logic::findings::{Key, found, values},
     pki::{
@@ -121,8 +122,8 @@ pub(crate) fn issue(
     let ca = &loaded.cluster.tls.ca;
     // A company CA also signs unrelated certificates, so give clients a dedicated CA.
     let is_company_ca =
-        loaded.etcd.client_ca.is_none() && !new_ca && ca_key::is_missing(ca) && !ca_key::is_own(ca);
-    let new_client_ca = is_company_ca.then(|| ca.with_file_name("client-ca.pem"));
+        !loaded.etcd.names_client_ca() && !new_ca && ca_key::is_missing(ca) && !ca_key::is_own(ca);
+    let new_client_ca = is_company_ca.then(|| ca.with_file_name(CLIENT_CA_FILE));
     let client_ca = new_client_ca.as_deref().or(loaded.etcd.client_ca.as_deref());
 
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder: &folder, new_ca };

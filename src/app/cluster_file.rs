@@ -261,6 +261,12 @@ pub(crate) fn parse(path: &Path, text: &str) -> Result<LoadedCluster> {
         return Err(ClusterFileError::UnknownPlaceholder { path: path.to_owned(), key }.into());
     }
 
+    if is_practice(path, &default_practice_file()) {
+        Arc::make_mut(&mut spec.etcd).follow_handout();
+    } else {
+        super::lock_file::add_defaults(&mut spec, path);
+    }
+
     // Only a download needs the login, so its file must not stop other commands.
     let mut warnings = spec.warnings();
     if let Err(error) = mirror_login::complete(dir, &mut Arc::make_mut(&mut spec.etcd).source) {

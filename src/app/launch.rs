@@ -5,7 +5,7 @@ use std::{path::Path, sync::Arc};
 use super::{
     Exit, Result, applications, artifacts,
     certificates::{
-        ca_key,
+        ca_key, client_ca,
         renewal::{self, Renewal, RenewalError},
     },
     cluster_file::LoadedCluster,
@@ -102,8 +102,11 @@ fn read_certificates(loaded: &LoadedCluster, renewals: &[Renewal]) -> Result<Vau
         key_gaps.paths.extend(missing_keys.iter().map(|key| key.path().to_owned()));
     }
 
-    let vault = Vault::open_with(&loaded.spec, listing, key_gaps, &read)
+    let mut vault = Vault::open_with(&loaded.spec, listing, key_gaps, &read)
         .map_err(|error| explain_vault_error(loaded, error, &missing_keys))?;
+    if loaded.etcd.client_ca.is_none() && client_ca::was_ordered(loaded) {
+        vault.mark_ca_as_shared();
+    }
     Ok(vault.with_applications(applications))
 }
 

@@ -2,7 +2,7 @@
 
 use std::{
     io,
-    path::PathBuf,
+    path::{Path, PathBuf},
     sync::{Arc, Mutex, PoisonError},
 };
 
@@ -12,10 +12,15 @@ use super::{
     copied_folder,
 };
 use crate::{
-    cluster::{ClusterId, ClusterName, Digest, MemberId},
+    cluster::{
+        ClusterId, ClusterName, Digest, MemberId,
+        defaults::{CLIENT_CA_FILE, Defaults},
+        etcd::BackupOrigin,
+    },
     event::observation::KnownMember,
     logic::{
         reconcile::{KnownCluster, folder_age::LastRun},
+        spec::Spec,
         survey::records::FileVersion,
     },
     runtime::{
@@ -43,6 +48,22 @@ pub(crate) fn open(loaded: &LoadedCluster) -> Result<Option<Arc<dyn LockFile>>> 
         owner: LockOwner::from(&*loaded.cluster),
         content: Mutex::new(lock),
     })))
+}
+
+/// Adds the defaults that the cluster of `cluster_file` is known to have. The nodes' own record
+/// takes precedence once they are surveyed.
+pub(super) fn add_defaults(spec: &mut Spec, cluster_file: &Path) {
+    let Ok(Some(lock)) = cluster_lock::read(cluster_file) else { return };
+    let client_ca = spec.cluster.tls.ca.with_file_name(CLIENT_CA_FILE);
+    let etcd = Arc::make_mut(&mut spec.etcd);
+
+    etcd.defaults = Defaults::parse(&lock.defaults);
+    if lock.has_default_backups && etcd.awaits_default_backups() {
+        etcd.backup_origin = BackupOrigin::InstalledDefault;
+    }
+    if etcd.defaults.has_client_ca && !etcd.names_client_ca() && client_ca.exists() {
+        etcd.client_ca = Some(client_ca);
+    }
 }
 
 /// How the members are reached. Commands that need the lock itself report one that is unreadable.
@@ -94,6 +115,8 @@ fn updated_lock(known: KnownCluster, old: Option<&ClusterLock>) -> ClusterLock {
     lock.has_pending_changes = known.has_pending_changes;
     lock.accepts_old_ca = known.accepts_old_ca;
     lock.client_listeners = known.client_listeners;
+    lock.defaults = known.defaults.to_string();
+    lock.has_default_backups = known.has_default_backups;
 
     if let Some(old) = old {
         lock.index = old.index;
@@ -119,6 +142,8 @@ impl LockFile for StoredLock {
             has_pending_changes: lock.has_pending_changes,
             accepts_old_ca: lock.accepts_old_ca,
             client_listeners: lock.client_listeners,
+            defaults: Defaults::parse(&lock.defaults),
+            has_default_backups: lock.has_default_backups,
             file,
         })
     }
@@ -163,7 +188,7 @@ impl LockFile for StoredLock {
 
 #[cfg(test)]
 mod tests {
-    use std::{fs, path::Path};
+    use std::fs;
 
     use super::*;
     use crate::{

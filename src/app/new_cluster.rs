@@ -14,12 +14,13 @@ use super::{
     Error, Result,
     artifacts::move_aside,
     certificates::{
-        self,
+        self, client_ca,
         folder_scan::{self, FolderScan, UnreadableFolder, next_request_dir},
         renewal,
         sorting::{FolderContents, FolderRequest, SortedFolder, sort_folder},
     },
-    cluster_file::CLUSTER_FILE,
+    cluster_file::{self, CLUSTER_FILE},
+    launch::open_certificates,
     releases::{missing_archive, resolve_source},
     user_files::parse_path,
 };
@@ -73,6 +74,8 @@ pub struct NewCluster {
     /// The folder for the cluster file, as typed.
     pub folder: String,
     pub source: Source,
+    /// A machine has a member already, whose clients a new CA would lock out.
+    pub has_members: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -244,7 +247,8 @@ fn save(
     match existing {
         Ok(existing) if existing == text => {
             save_login()?;
-            return save_certificates(answers, imported, &folder, is_own_draft).map(|()| path);
+            save_certificates(answers, imported, &folder, is_own_draft)?;
+            return add_client_ca(answers, &path).map(|()| path);
         }
         Ok(_) if is_own_draft => {}
         Ok(_) if !replace_existing => {
@@ -261,8 +265,23 @@ fn save(
     save_certificates(answers, imported, &folder, is_own_draft)?;
     save_login()?;
     atomic_file::write(&path, text.as_bytes()).map_err(|error| cannot_save(&path, &error))?;
+    add_client_ca(answers, &path)?;
+
+    let text = read_text(&path, FileKind::CLUSTER).map_err(|error| cannot_save(&path, &error))?;
     *own_file = Some((path.clone(), text));
     Ok(path)
+}
+
+/// Gives the clients a CA of their own if the saved cluster has a shared one.
+fn add_client_ca(answers: &NewCluster, file: &Path) -> Result<(), SaveError> {
+    let describe = |error: Error| SaveError::Other(format!("No CA for the clients: {error}."));
+    let loaded = cluster_file::read(file).map_err(describe)?;
+    // The run reports certificates that cannot be read.
+    let is_shared = || open_certificates(&loaded).is_ok_and(|vault| vault.has_shared_ca());
+    if !answers.has_members && client_ca::is_open_question(&loaded) && is_shared() {
+        client_ca::provide(&loaded).map_err(describe)?;
+    }
+    Ok(())
 }
 
 fn cannot_save(path: &Path, error: &io::Error) -> SaveError {
@@ -349,7 +368,7 @@ fn save_certificates(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::{EtcdVersion, etcd::Source as ReleaseSource, file::tests::lab, kubeadm};
+    use crate::cluster::{EtcdVersion, etcd::Source as ReleaseSource, file::tests::lab};
 
     fn answers(folder: &Path, token: &str) -> NewCluster {
         let cluster = Cluster { token: token.parse().unwrap(), ..lab() };
@@ -362,6 +381,7 @@ mod tests {
             firewall: None,
             folder: folder.display().to_string(),
             source,
+            has_members: false,
         }
     }
 
@@ -369,7 +389,7 @@ mod tests {
     fn a_mirrors_password_is_saved_beside_the_cluster_file() {
         let dir = tempfile::tempdir().unwrap();
         let source = ReleaseSource::Mirror("https://ci:secret@mirror.example/etcd".to_owned());
-        let etcd = Etcd { source, ..kubeadm::etcd(EtcdVersion::new(3, 6, 17)) };
+        let etcd = Etcd { source, version: Some(EtcdVersion::new(3, 6, 17)), ..Etcd::safe() };
         let answers = NewCluster { etcd, ..answers(dir.path(), "one") };
         let path = save(&answers, None, false, &mut None).unwrap();
         assert!(!fs::read_to_string(&path).unwrap().contains("secret@"));
@@ -380,7 +400,7 @@ mod tests {
     fn a_release_folder_needs_the_archive() {
         let dir = tempfile::tempdir().unwrap();
         let source = ReleaseSource::Folder(dir.path().to_owned());
-        let etcd = Etcd { source, ..kubeadm::etcd(EtcdVersion::new(3, 6, 17)) };
+        let etcd = Etcd { source, version: Some(EtcdVersion::new(3, 6, 17)), ..Etcd::safe() };
         let answers = NewCluster { etcd, ..answers(&dir.path().join("new"), "one") };
         let message = "This folder has no etcd-v3.6.17-linux-amd64.tar.gz.";
         let refused = save(&answers, None, false, &mut None);
@@ -395,7 +415,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let top = dir.path().canonicalize().unwrap();
         let source = ReleaseSource::Folder(top.clone());
-        let etcd = Etcd { source, ..kubeadm::etcd(EtcdVersion::new(3, 6, 17)) };
+        let etcd = Etcd { source, version: Some(EtcdVersion::new(3, 6, 17)), ..Etcd::safe() };
         for folder in [top.join("v3.6.17"), top.clone()] {
             fs::create_dir_all(&folder).unwrap();
             fs::write(folder.join("etcd-v3.6.17-linux-amd64.tar.gz"), "").unwrap();

@@ -23,7 +23,10 @@ use crate::{
             plan_text::{Basis, PlanText},
             puppet,
         },
-        steps::{NodeContext, NodeFiles, Request, SurveyedNode, firewall::FirewallPlan},
+        steps::{
+            NodeContext, NodeFiles, Request, SurveyedNode, defaults::ClusterDefaults,
+            firewall::FirewallPlan,
+        },
         survey::{Facts, records::FileVersion},
     },
     runtime::engine::{
@@ -41,6 +44,8 @@ pub(crate) enum PlanError {
     ClusterExists { name: ClusterName, cluster: String },
     #[error("a member's certificate lacks its client address: {addresses}. {remedy}")]
     Uncertified { addresses: String, remedy: String },
+    #[error("the members' CA also signs for others, and the cluster file has no client_ca. {0}")]
+    UndecidedClientCa(String),
     #[error("not saved: {0}")]
     NotSaved(ArtifactError),
 }
@@ -73,6 +78,7 @@ impl PlanFiles {
                 return Self::without_vault(loaded, error.into());
             }
             require_client_addresses(loaded, &vault)?;
+            require_client_ca(loaded, &vault)?;
             None
         };
 
@@ -136,13 +142,15 @@ fn for_cluster(findings: Vec<Diagnosis>, argument: &str) -> Vec<Diagnosis> {
 /// The surveys of new machines with this Debian release.
 pub(crate) fn assumed_surveys(
     loaded: &LoadedCluster,
+    node_files: &BTreeMap<MemberName, NodeFiles>,
     release: Release,
 ) -> BTreeMap<MemberName, SurveyedNode> {
-    let assumed = SurveyedNode::new(Facts::assumed(release), &loaded.etcd);
-    let survey = |Member { name, .. }: &Member| {
-        (name.clone(), assumed.clone().for_files(&NodeFiles::for_member(loaded, name)))
+    let survey = |(name, files): (&MemberName, &NodeFiles)| {
+        (name.clone(), SurveyedNode::new(Facts::assumed(release), &files.etcd).for_files(files))
     };
-    let mut surveys: BTreeMap<_, _> = loaded.cluster.members.iter().map(survey).collect();
+    let mut surveys: BTreeMap<_, _> = node_files.iter().map(survey).collect();
+    let locked = keys::is_set_up(loaded).then_some(&loaded.etcd.defaults);
+    ClusterDefaults::find(None, &surveys, locked).share(&mut surveys);
     FirewallPlan::new(&loaded.cluster, loaded.firewall.as_ref(), &surveys, &[], Rules::ALL)
         .share(&mut surveys);
     surveys
@@ -153,6 +161,16 @@ fn require_client_addresses(loaded: &LoadedCluster, vault: &Vault) -> Result<()>
     let Some(addresses) = vault.uncertified_client_addresses() else { return Ok(()) };
     let problem = found(Key::CLIENT_ADDRESS_NOT_CERTIFIED, None, values!(addresses = addresses));
     Err(PlanError::Uncertified { addresses, remedy: problem.remedy_for(&loaded.argument()) }.into())
+}
+
+/// An export sets a cluster up without quorate's preflight.
+fn require_client_ca(loaded: &LoadedCluster, vault: &Vault) -> Result<()> {
+    match evaluate::client_ca::undecided(vault).filter(|_| !keys::is_set_up(loaded)) {
+        Some(problem) => {
+            Err(PlanError::UndecidedClientCa(problem.remedy_for(&loaded.argument())).into())
+        }
+        None => Ok(()),
+    }
 }
 
 pub(crate) fn puppet_manifest(loaded: &LoadedCluster, release: Release) -> Result<String> {
@@ -167,8 +185,9 @@ pub(crate) fn puppet_manifest(loaded: &LoadedCluster, release: Release) -> Resul
 
     keys::require_all(loaded)?;
     let vault = open_vault(loaded)?;
-    let surveys = assumed_surveys(loaded, release);
+    let surveys = assumed_surveys(loaded, vault.node_files(), release);
     require_client_addresses(loaded, &vault)?;
+    require_client_ca(loaded, &vault)?;
     let nodes: Vec<_> = NodeContext::all(cluster, vault.node_files(), &surveys).collect();
     Ok(puppet::manifest(cluster, &nodes, Basis::Assumed(release)))
 }

@@ -319,7 +319,8 @@ fn with_summaries(
 ) -> BackupStatus {
     let now_unix = jiff::Timestamp::now().as_second();
     for (node, report) in reports {
-        let is_unlisted = (loaded.etcd.backup.is_none() && report.files.values.schedule.is_some())
+        let is_unlisted = (loaded.etcd.expected_backup().is_none()
+            && report.files.values.schedule.is_some())
             || status.unreachable.iter().any(|(name, _)| name == node);
         if is_unlisted && let Some(timer) = &report.timer {
             status.add_summary(node, timer, report.backup.as_ref(), now_unix);

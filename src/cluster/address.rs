@@ -67,6 +67,12 @@ impl Address {
         self.with_port(CLIENT_PORT)
     }
 
+    /// The address as the host of a URL: an IPv6 address is in brackets.
+    #[must_use]
+    pub fn url_host(self) -> String {
+        if self.0.is_ipv6() { format!("[{self}]") } else { self.to_string() }
+    }
+
     /// Returns `ADDRESS:PORT`, with an IPv6 address in brackets.
     #[must_use]
     pub fn with_port(self, port: u16) -> String {

@@ -3,8 +3,10 @@
 use std::{collections::BTreeMap, fmt, path::PathBuf, str::FromStr};
 
 use super::{
-    EtcdVersion,
+    Address, EtcdVersion,
     backup::BackupPolicy,
+    defaults::{self, CORRUPTION_CHECK_FLAG, Defaults, PEER_NAME_FLAG},
+    releases::Feature,
     url_login::{self, SplitUrl},
 };
 
@@ -17,20 +19,50 @@ pub const CLIENT_KEY: &str = "/etc/etcd/client-key.pem";
 const CLIENT_CERT_FLAGS: [(&str, &str); 2] =
     [("client-cert-file", CLIENT_CERT), ("client-key-file", CLIENT_KEY)];
 
-/// The etcd release, its settings and the client CA. The default is the distribution's package with
-/// quorate's standard settings.
+/// In a setting's value, this stands for each member's own `address`, as it is written in a URL.
+pub const ADDRESS_PLACEHOLDER: &str = "{address}";
+
+/// The etcd release, its settings, the client CA and the backups. The default is the handout's: the
+/// distribution's package, and nothing else.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Etcd {
     /// The upstream release to install; `None` installs the distribution's package.
     pub version: Option<EtcdVersion>,
     pub source: Source,
-    /// etcd's own flags, such as `quota-backend-bytes`, with their values.
+    pub baseline: Baseline,
+    /// The flags in the cluster file, such as `quota-backend-bytes`, with their values. See
+    /// [`Self::all_settings`] for what etcd gets.
     pub settings: BTreeMap<String, String>,
+    /// Not from the cluster file, but from `cluster.lock` or the nodes.
+    pub defaults: Defaults,
     /// The local path of the CA that signs client certificates; `None` uses the members' CA.
     pub client_ca: Option<PathBuf>,
+    /// The cluster file's `client_ca` names the members' CA, so that may be a shared one.
+    pub admits_whole_ca: bool,
     /// `None`: the nodes make no scheduled backups.
     pub backup: Option<BackupPolicy>,
+    pub backup_origin: BackupOrigin,
+}
+
+/// What a cluster gets where its file is silent.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Baseline {
+    /// A lab has the handout's settings, and no others.
+    #[default]
+    Handout,
+    /// Daily backups, and the [`Defaults`] of a new cluster.
+    Safe,
+}
+
+/// Who has decided on [`Etcd::backup`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum BackupOrigin {
+    #[default]
+    File,
+    /// The file has no `[backup]`. A running cluster may not have the timers before its next `up`.
+    Default,
+    /// Like `Default`, and `cluster.lock` says that the nodes have got their timers.
+    InstalledDefault,
 }
 
 /// Where an upstream release comes from.
@@ -66,15 +98,123 @@ impl fmt::Debug for Source {
 }
 
 impl Etcd {
-    /// The settings as environment variables, such as `ETCD_QUOTA_BACKEND_BYTES`.
-    pub fn variables(&self) -> impl Iterator<Item = (String, &str)> {
-        let has_client_ca = self.client_ca.is_some();
-        let settings = self.settings.iter().map(|(flag, value)| (flag.as_str(), value.as_str()));
-        let settings = settings.filter(move |(flag, _)| {
-            !has_client_ca || CLIENT_CERT_FLAGS.iter().all(|(name, _)| name != flag)
-        });
-        let client = CLIENT_CERT_FLAGS.into_iter().filter(move |_| has_client_ca);
-        client.chain(settings).map(|(flag, value)| (variable(flag), value))
+    /// What a cluster file with only the required keys describes.
+    #[must_use]
+    pub fn safe() -> Self {
+        Self {
+            baseline: Baseline::Safe,
+            backup: Some(BackupPolicy::default()),
+            backup_origin: BackupOrigin::Default,
+            ..Self::default()
+        }
+    }
+
+    /// Leaves a lab only what its file asks for.
+    pub fn follow_handout(&mut self) {
+        self.baseline = Baseline::Handout;
+        if self.backup_origin != BackupOrigin::File {
+            (self.backup, self.backup_origin) = (None, BackupOrigin::File);
+        }
+    }
+
+    /// Whether it is decided whose certificates the members accept from clients.
+    pub fn names_client_ca(&self) -> bool {
+        self.client_ca.is_some() || self.admits_whole_ca
+    }
+
+    /// Whether the file says `schedule = "none"`, where it would otherwise have backups.
+    pub fn declines_backups(&self) -> bool {
+        self.backup.is_none()
+            && self.backup_origin == BackupOrigin::File
+            && self.baseline == Baseline::Safe
+    }
+
+    /// The policy that the file spells out.
+    pub fn backup_in_file(&self) -> Option<&BackupPolicy> {
+        self.backup.as_ref().filter(|_| self.backup_origin == BackupOrigin::File)
+    }
+
+    /// Whether the nodes make backups that the file does not mention.
+    pub fn has_default_backups(&self) -> bool {
+        self.backup.is_some() && self.backup_origin != BackupOrigin::File
+    }
+
+    /// Whether the nodes are not known to have the default backups yet.
+    pub fn awaits_default_backups(&self) -> bool {
+        self.backup_origin == BackupOrigin::Default
+    }
+
+    /// The policy whose timers a running cluster has to have.
+    pub fn expected_backup(&self) -> Option<&BackupPolicy> {
+        self.backup.as_ref().filter(|_| !self.awaits_default_backups())
+    }
+
+    /// The settings of the member at `address`, without placeholders.
+    #[must_use]
+    pub fn for_member(&self, address: Address) -> Self {
+        let mut etcd = self.clone();
+        for value in etcd.settings.values_mut() {
+            *value = value.replace(ADDRESS_PLACEHOLDER, &address.url_host());
+        }
+        etcd
+    }
+
+    /// The file's settings, and the defaults that it does not override.
+    pub fn all_settings(&self) -> BTreeMap<String, String> {
+        let mut settings = self.settings.clone();
+        self.defaults.fill_in(&mut settings);
+        settings
+    }
+
+    /// Those of [`Self::all_settings`] that are not as the file has them.
+    pub fn defaults_in_force(&self) -> BTreeMap<String, String> {
+        let mut settings = self.all_settings();
+        settings.retain(|flag, value| self.settings.get(flag) != Some(value));
+        settings
+    }
+
+    /// One of [`Self::all_settings`].
+    pub fn setting(&self, flag: &str) -> Option<String> {
+        self.all_settings().remove(flag)
+    }
+
+    /// Whether the default restriction of the peer port is in force, and names the members.
+    pub fn lists_peers(&self) -> bool {
+        self.defaults.lists_peers()
+            && !self.settings.contains_key(PEER_NAME_FLAG)
+            && self.setting(PEER_NAME_FLAG).is_some()
+    }
+
+    /// All settings as environment variables, such as `ETCD_QUOTA_BACKEND_BYTES`.
+    pub fn variables(&self) -> impl Iterator<Item = (String, String)> + use<> {
+        self.as_variables(self.all_settings())
+    }
+
+    /// Like [`Self::variables`], without the defaults.
+    pub fn variables_in_file(&self) -> impl Iterator<Item = (String, String)> + use<> {
+        self.as_variables(self.settings.clone())
+    }
+
+    fn as_variables(
+        &self,
+        mut settings: BTreeMap<String, String>,
+    ) -> impl Iterator<Item = (String, String)> + use<> {
+        let client: &[_] = if self.client_ca.is_some() { &CLIENT_CERT_FLAGS } else { &[] };
+        settings.retain(|flag, _| client.iter().all(|(name, _)| name != flag));
+        let client = client.iter().map(|(flag, path)| (variable(flag), (*path).to_owned()));
+        client.chain(settings.into_iter().map(|(flag, value)| (variable(&flag), value)))
+    }
+
+    /// Renames settings as `version` requires; `None` if no name changes.
+    pub(crate) fn renamed_for(&self, version: EtcdVersion) -> Option<Self> {
+        let mut renamed = Self { defaults: self.defaults.for_version(version), ..self.clone() };
+        // 3.6 accepts both names.
+        if version.has(Feature::ExperimentalFlagsRemoved)
+            && let Some(value) = renamed.settings.remove(CORRUPTION_CHECK_FLAG)
+        {
+            defaults::add_corruption_gate(&mut renamed.settings, &value);
+        }
+        (renamed != *self).then_some(renamed)
     }
 }
 
@@ -154,6 +294,31 @@ mod tests {
             ("https://mirror:12/etcd%40v3", "https://mirror:12/etcd%40v3"),
         ] {
             assert_eq!(url.parse::<Source>().unwrap().mirror().unwrap().public, public);
+        }
+    }
+
+    fn with_settings(settings: &[(&str, &str)]) -> Etcd {
+        let settings = settings.iter().map(|(flag, value)| ((*flag).into(), (*value).into()));
+        Etcd { settings: settings.collect(), ..Etcd::default() }
+    }
+
+    #[test]
+    fn the_corruption_check_in_the_file_follows_its_rename() {
+        let [middle, newest] = [6, 7].map(|minor| EtcdVersion::new(3, minor, 30));
+        let etcd = with_settings(&[(CORRUPTION_CHECK_FLAG, "true"), ("feature-gates", "A=true")]);
+        assert_eq!(etcd.renamed_for(middle), None, "it still knows the old name");
+        let renamed = with_settings(&[("feature-gates", "A=true,InitialCorruptCheck=true")]);
+        assert_eq!(etcd.renamed_for(newest), Some(renamed));
+    }
+
+    #[test]
+    fn each_member_gets_its_own_address_in_the_form_of_a_url() {
+        let etcd = with_settings(&[("listen-metrics-urls", "http://{address}:2381")]);
+        for (address, url) in
+            [("10.0.0.1", "http://10.0.0.1:2381"), ("fd00::1", "http://[fd00::1]:2381")]
+        {
+            let expected = with_settings(&[("listen-metrics-urls", url)]);
+            assert_eq!(etcd.for_member(address.parse().unwrap()), expected);
         }
     }
 }

@@ -23,7 +23,10 @@ use std::{
     sync::Arc,
 };
 
-pub(crate) use self::etcd::{DATA_DIR, flag_name};
+pub(crate) use self::{
+    backup::NO_SCHEDULE,
+    etcd::{DATA_DIR, flag_name},
+};
 use self::{
     error::error_at,
     spec::Spec,
@@ -36,6 +39,7 @@ pub use self::{
 use super::{
     Cluster, Etcd, Login, Member, MemberName, TlsPaths,
     address::{AddressError, stray_loopback},
+    etcd::BackupOrigin,
     member::{check_host, check_user},
 };
 
@@ -107,7 +111,12 @@ fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileE
         data_dir: etcd::data_dir(table.as_ref())?.into(),
         members: members(&root, &places)?,
     };
-    let etcd = etcd_options(&root, table.as_ref(), &places, &cluster.data_dir)?;
+    let is_lab = clients::is_lab(&root)?;
+    let disposable = root.boolean("disposable")?.is_some_and(|flag| flag.value);
+    let mut etcd = etcd_options(&root, table.as_ref(), &places, &cluster)?;
+    if is_lab || disposable {
+        etcd.follow_handout();
+    }
 
     Ok(Spec {
         firewall: firewall::policy(&root)?,
@@ -115,10 +124,10 @@ fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileE
         cluster: Arc::new(cluster),
         etcd: Arc::new(etcd),
         used_for: clients::used_for(&root)?,
-        is_lab: clients::is_lab(&root)?,
+        is_lab,
         extra_names: clients::extra_names(&root)?,
         jump: jump(&root)?,
-        disposable: root.boolean("disposable")?.is_some_and(|flag| flag.value),
+        disposable,
     })
 }
 
@@ -127,16 +136,23 @@ fn etcd_options(
     root: &Table<'_>,
     table: Option<&Table<'_>>,
     places: &BaseDirs<'_>,
-    data_dir: &Path,
+    cluster: &Cluster,
 ) -> Result<Etcd, FileError> {
-    let mut etcd = Etcd { client_ca: client_ca(root, places)?, ..Etcd::default() };
+    let mut etcd = Etcd::safe();
+    match client_ca(root, places)? {
+        Some(ca) if ca == cluster.tls.ca => etcd.admits_whole_ca = true,
+        ca => etcd.client_ca = ca,
+    }
     if let Some(table) = table {
         table.reject_unknown_keys(&["version", "source", "data_dir", "settings"])?;
         etcd.version = etcd::version(table)?;
         etcd.source = etcd::source(table, places)?;
         etcd.settings = etcd::settings(table)?;
     }
-    etcd.backup = backup::policy(root, data_dir)?;
+    if let Some(table) = root.table("backup", "in [backup]")? {
+        etcd.backup = backup::policy(&table, &cluster.data_dir)?;
+        etcd.backup_origin = BackupOrigin::File;
+    }
     Ok(etcd)
 }
 

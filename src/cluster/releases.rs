@@ -52,6 +52,10 @@ pub(crate) enum Feature {
     HashOnPeerPort,
     /// `--peer-cert-allowed-hostname`.
     PeerAllowedHostname,
+    /// That flag takes several names.
+    PeerNameLists,
+    /// The check at a start can reach its peers over TLS.
+    CorruptionCheck,
     /// The gateway can use `--client-cert-file`, so clients can have a CA of their own.
     SeparateClientCa,
     /// etcd exits if both a flag and its variable are set.
@@ -101,6 +105,7 @@ impl Feature {
             | Self::AlarmsInStatus
             | Self::HashOnPeerPort
             | Self::PeerAllowedHostname
+            | Self::CorruptionCheck
             | Self::RefusesShadowedVariables
             | Self::PreVote
             | Self::EtcdctlDefaultsToV3
@@ -115,6 +120,7 @@ impl Feature {
                 const { &[v3(6, 0)] }
             }
             Self::ExperimentalFlagsRemoved => const { &[v3(7, 0)] },
+            Self::PeerNameLists => const { &[v3(5, 15)] },
             Self::BumpRevision => const { &[v3(4, 27), v3(5, 10)] },
             Self::LeasePermissions => const { &[v3(4, 42), v3(5, 28), v3(6, 9)] },
             Self::UserIsolation => const { &[v3(5, 37), v3(6, 18), v3(7, 5)] },

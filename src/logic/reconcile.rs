@@ -19,7 +19,6 @@ pub mod manual_repair;
 mod observe;
 mod obstacle;
 mod preflight;
-mod quota;
 mod refusal;
 mod rehearsal;
 mod release_notes;
@@ -46,14 +45,17 @@ pub use self::{
     findings::{blocker_to_report, findings, occasion, reason, unlisted_member},
     observe::addresses_to_query,
     obstacle::clause as takeover_obstacle,
-    preflight::{findings as preflight, ignored_settings, unmanageable},
+    preflight::{findings as preflight, ignored_settings, missing_backup_login, unmanageable},
     release_notes::release_notes,
     round::assignments,
     tasks::{assigned_tasks, probes},
     unfinished::{tls_move_finding, unfinished_restore, unfinished_upgrade},
 };
 use crate::{
-    cluster::{Address, Cluster, ClusterId, Digest, MemberName, firewall::FirewallPolicy},
+    cluster::{
+        Address, Cluster, ClusterId, Digest, MemberName, defaults::Defaults,
+        firewall::FirewallPolicy,
+    },
     event::observation::KnownMember,
     logic::{
         connect::client_status::ClientStatus,
@@ -62,6 +64,7 @@ use crate::{
         steps::{
             ExistingCluster, Operation, Request, SurveyedNode,
             backup::{logins::LoginChange, v2::V2Api},
+            defaults::ClusterDefaults,
             firewall::FirewallPlan,
         },
         survey::records::{FileVersion, ReplacedValue, RestoreRecord},
@@ -83,6 +86,9 @@ pub struct KnownCluster {
     pub accepts_old_ca: bool,
     /// The imported members that have to be asked at another address than their own.
     pub client_listeners: BTreeMap<MemberName, IpAddr>,
+    pub defaults: Defaults,
+    /// The nodes have the timers of the default backups.
+    pub has_default_backups: bool,
 }
 
 impl KnownCluster {
@@ -146,6 +152,7 @@ impl Inputs<'_> {
     fn next_lock(
         self,
         existing: &ExistingCluster,
+        defaults: &ClusterDefaults,
         surveys: &BTreeMap<MemberName, SurveyedNode>,
         differences: &[Difference],
         is_older_file: bool,
@@ -173,6 +180,10 @@ impl Inputs<'_> {
             has_pending_changes: !differences.is_empty() && !is_older_file,
             accepts_old_ca,
             client_listeners,
+            defaults: defaults.settings.clone(),
+            has_default_backups: surveys.values().any(|node| {
+                node.inputs.etcd.has_default_backups() && node.facts.backup_timer.is_some()
+            }),
         })
     }
 }
@@ -185,6 +196,7 @@ pub struct Assessment {
     /// Has to end before the setup. All other fields then describe the nodes without it.
     pub attempt: Option<EarlierAttempt>,
     pub firewalls: Arc<FirewallPlan>,
+    pub defaults: Arc<ClusterDefaults>,
     pub applications: Vec<ClientStatus>,
     pub observed: Observed,
     pub request: plan::ResolvedRequest,
@@ -218,8 +230,8 @@ pub struct Assessment {
 }
 
 impl Assessment {
-    /// Interprets the surveys. Also adds the existing cluster and the firewall rules to each node's
-    /// inputs, as its tasks depend on them, and removes an earlier attempt from its facts.
+    /// Interprets the surveys. Also adds the existing cluster, its defaults and the firewall rules to
+    /// each node's inputs, as its tasks depend on them, and removes an earlier attempt from its facts.
     pub fn new(inputs: Inputs<'_>, all: &mut BTreeMap<MemberName, SurveyedNode>) -> Self {
         match EarlierAttempt::detect(inputs, all) {
             Some(attempt) => attempt.assess(inputs, all),
@@ -241,6 +253,8 @@ impl Assessment {
             node.inputs.existing.clone_from(&existing);
         }
         let firewalls = inputs.firewall_plan(existing.as_deref(), all).share(all);
+        let locked_defaults = inputs.known.map(|lock| &lock.defaults);
+        let defaults = ClusterDefaults::find(existing.as_deref(), all, locked_defaults).share(all);
 
         let differences: Vec<_> = existing
             .iter()
@@ -252,7 +266,7 @@ impl Assessment {
         let observer = observe::Observer { inputs, surveys: all, existing: existing.as_deref() };
         let observation = observer.observe(&differences);
         let known = existing.as_deref().and_then(|existing| {
-            inputs.next_lock(existing, all, &differences, observation.older_file)
+            inputs.next_lock(existing, &defaults, all, &differences, observation.older_file)
         });
 
         Self {
@@ -273,6 +287,7 @@ impl Assessment {
             attempt: None,
             existing,
             firewalls,
+            defaults,
             rules: inputs.rules,
             known,
             file,

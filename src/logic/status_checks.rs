@@ -32,7 +32,10 @@ use crate::{
         },
         spec::Spec,
         status::{Health, Status},
-        steps::NodeFiles,
+        steps::{
+            NodeFiles,
+            quota::{QUOTA_VARIABLE, parse_quota},
+        },
         survey::{Answer, endpoint::is_all_plain},
     },
 };
@@ -188,7 +191,10 @@ impl Observed<'_> {
     }
 
     fn full_disks(&self) -> impl Iterator<Item = Diagnosis> {
-        self.reports.iter().filter_map(|(node, report)| report.disk?.warning(self.polled, node))
+        self.reports.iter().filter_map(|(node, report)| {
+            let quota = report.files.values.settings.get(QUOTA_VARIABLE).map(String::as_str);
+            report.disk?.warning(self.polled, node, parse_quota(quota))
+        })
     }
 
     fn names_without_certificate(&self) -> Option<Diagnosis> {

@@ -112,6 +112,7 @@ fn build(name: &str, address: &str, peers: &[String], data_dir: &str) -> Script 
         .var("backup_ledger", layout::BACKUP_LEDGER)
         .var("key_list", settings::KEY_LIST_PREFIX)
         .var("kept_list", settings::KEPT_LIST_PREFIX)
+        .var("defaults", settings::DEFAULTS_PREFIX)
         .var("unit_header", layout::UNIT_HEADER)
         .var("tools", [tools::ALWAYS, tools::FOR_RELEASES].concat().join(" "))
         .include(AWAIT_CRASH)

@@ -145,15 +145,35 @@ impl<'a> Wanted<'a> {
         now_unix: i64,
         validity: Validity,
     ) -> Result<Issued, BadAuthority> {
-        let all = self.all();
-        let has_distinct_names = self.has_distinct_names(&all);
+        self.reissue_signed(&self.all(), old, extra_names, now_unix, validity)
+    }
+
+    /// Like [`Self::reissue`], only for the clients' own CA and what it signs.
+    pub(crate) fn reissue_for_clients(
+        &self,
+        old: &OldCertificates,
+        now_unix: i64,
+    ) -> Result<Issued, BadAuthority> {
+        let clients = self.all().split_off(1);
+        self.reissue_signed(&clients, old, &|_| Vec::new(), now_unix, Validity::default())
+    }
+
+    fn reissue_signed(
+        &self,
+        all: &[Signed<'_>],
+        old: &OldCertificates,
+        extra_names: ExtraNamesFn<'_>,
+        now_unix: i64,
+        validity: Validity,
+    ) -> Result<Issued, BadAuthority> {
+        let has_distinct_names = self.has_distinct_names(all);
         let names = |place: &Place| {
             if has_distinct_names { self.own_names(place) } else { place.standard_names() }
         };
         let is_old = |name: &String| old.0.contains_key(&self.folder.join(name));
 
         let mut issued = Issued::default();
-        for Signed { title, ca, pairs } in &all {
+        for Signed { title, ca, pairs } in all {
             let (kept, missing): (Vec<_>, Vec<_>) = pairs
                 .iter()
                 .map(|(owner, place)| (owner, names(place)))

@@ -19,6 +19,12 @@ pub(crate) fn is_signed(chain: &[X509], cas: &[X509]) -> bool {
     chain.iter().any(|certificate| cas.iter().any(|ca| ca == certificate || signs(ca, certificate)))
 }
 
+/// Whether an intermediate CA, in the chain or among the `cas`, has signed the chain's first certificate.
+pub(crate) fn has_intermediate(chain: &[X509], cas: &[X509]) -> bool {
+    let Some((leaf, rest)) = chain.split_first() else { return false };
+    rest.iter().chain(cas).any(|ca| !describe::self_issued(ca) && signs(ca, leaf))
+}
+
 /// Each certificate of a bundle as PEM in one spelling, so that equal ones compare equal.
 pub(crate) fn cas(bundle: &[u8]) -> BTreeSet<String> {
     encode(pem::certificates(bundle).unwrap_or_default())

@@ -109,3 +109,10 @@ write_ssh_config() {
 
 # The fixture's CA was created for the cluster "practice", which adds a warning to every first setup.
 create_own_ca() { quorate certs renew icc-etcd/ --new-ca; }
+
+# Sets the cluster up with the handout's settings, as older releases did, and makes it an ordinary one.
+set_up_without_defaults() {
+  edit '1a used_for = "lab"'
+  quorate up icc-etcd/
+  remove_line used_for
+}

@@ -6,7 +6,7 @@ use crate::{
     app::{cluster_file::LoadedCluster, lock_file},
     cluster::{Member, MemberName},
     logic::{
-        side_ports::metrics_port,
+        side_ports::{has_metrics_on_address, metrics_port},
         survey::endpoint::{Endpoint, Port},
     },
     runtime::engine::vault::Listing,
@@ -45,7 +45,14 @@ fn client_host(loaded: &LoadedCluster, listing: &Listing, member: &Member) -> St
 /// The ports that serve metrics without a certificate, if the cluster file has them.
 pub(super) fn for_metrics(loaded: &LoadedCluster) -> Option<Hosts> {
     let port = metrics_port(&loaded.etcd)?;
-    let host = |member: &Member| (member.name.clone(), at_port(loaded, member, port));
+    let host = |member: &Member| {
+        let host = if has_metrics_on_address(&loaded.etcd) {
+            SocketAddr::new(member.address.ip(), port).to_string()
+        } else {
+            at_port(loaded, member, port)
+        };
+        (member.name.clone(), host)
+    };
     Some(loaded.cluster.members.iter().map(host).collect())
 }
 

@@ -201,7 +201,7 @@ fn content(path: &Path) -> io::Result<Option<Secret>> {
 }
 
 /// Yields the candidate directories for signing requests: `requests`, `requests-2` and so on.
-fn request_dirs(cluster_dir: &Path) -> impl Iterator<Item = PathBuf> {
+pub(super) fn request_dirs(cluster_dir: &Path) -> impl Iterator<Item = PathBuf> {
     numbered_paths(move |suffix| cluster_dir.join(format!("requests{suffix}")))
 }
 

@@ -106,11 +106,26 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
         CertsCommand::Sort { folder, target, into } => {
             sort::sort(global, folder, target, into.as_deref())
         }
-        CertsCommand::Request { target, into } => {
-            print_paths(&certificates::request(&target.find()?, into.as_deref())?)?;
-            Ok(Exit::Success)
+        CertsCommand::Request { target, into } => request(global, target, into.as_deref()),
+    }
+}
+
+fn request(global: &GlobalArgs, target: &Target, into: Option<&Path>) -> Result<Exit> {
+    let loaded = target.find()?;
+    print_paths(&certificates::request(&loaded, into)?)?;
+
+    if certificates::client_ca::is_open_question(&loaded) {
+        let path = certificates::client_ca::provide(&loaded)?;
+        if !global.quiet {
+            writeln!(
+                stream::stderr(),
+                "quorate: the CA that signs these requests also signs for others, so the clients \
+                 have a CA of their own: {}, which the cluster file now names",
+                path.display()
+            )?;
         }
     }
+    Ok(Exit::Success)
 }
 
 fn issue_root_user(global: &GlobalArgs, target: &Target, validity: Validity) -> Result<Exit> {

@@ -84,7 +84,7 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
         let (surveys, assessed) = survey_nodes(&loaded, &files, &connector)?;
         (surveys, Some(assessed))
     } else {
-        (assumed_surveys(&loaded, args.release), None)
+        (assumed_surveys(&loaded, &files.node_files, args.release), None)
     };
     let basis = if args.live { Basis::Surveyed } else { Basis::Assumed(args.release) };
 

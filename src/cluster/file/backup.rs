@@ -9,12 +9,21 @@ use super::{
 };
 use crate::cluster::backup::{AfterCommand, BackupPolicy, check_schedule};
 
-pub(super) fn policy(root: &Table<'_>, data_dir: &Path) -> Result<Option<BackupPolicy>, FileError> {
-    let Some(table) = root.table("backup", "in [backup]")? else { return Ok(None) };
+/// The schedule of a cluster that goes without backups.
+pub(crate) const NO_SCHEDULE: &str = "none";
+
+/// `None` for [`NO_SCHEDULE`].
+pub(super) fn policy(
+    table: &Table<'_>,
+    data_dir: &Path,
+) -> Result<Option<BackupPolicy>, FileError> {
     table.reject_unknown_keys(&["schedule", "keep", "dir", "after"])?;
 
     let mut policy = BackupPolicy::default();
     if let Some(Located { value: text, line }) = table.text("schedule")? {
+        if text.trim().eq_ignore_ascii_case(NO_SCHEDULE) {
+            return Ok(None);
+        }
         if let Err(why) = check_schedule(&text) {
             return Err(error_at(line, Problem::Word { what: "the schedule", text, why }));
         }
@@ -70,8 +79,9 @@ mod tests {
     }
 
     #[test]
-    fn only_a_backup_table_schedules_backups() {
-        assert_eq!(parse(""), Ok(None));
+    fn backups_are_daily_unless_the_file_says_otherwise() {
+        assert_eq!(parse(""), Ok(Some(BackupPolicy::default())));
+        assert_eq!(parse("[backup]\nschedule = 'none'\nkeep = 2"), Ok(None));
         assert_eq!(parse("[backup]"), Ok(Some(BackupPolicy::default())));
         for schedule in ["hourly", "03:30", "Mon..Fri *-*-* 00/6:00 Europe/Berlin", "daily UTC"] {
             let lines =

@@ -2,7 +2,7 @@
 
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, TableLike, Value};
 
-use super::{FileError, Problem, etcd::flag_name};
+use super::{FileError, NO_SCHEDULE, Problem, etcd::flag_name};
 use crate::cluster::{Login, TlsPaths};
 
 const BYTE_ORDER_MARK: char = '\u{feff}';
@@ -19,6 +19,8 @@ pub(crate) enum Edit<'a> {
     },
     RemoveMember(&'a str),
     Certificates(&'a TlsPaths),
+    /// An empty path removes `client_ca`.
+    ClientCa(&'a str),
     /// An empty `source` selects etcd's release page.
     Release {
         version: &'a str,
@@ -87,6 +89,10 @@ impl Edit<'_> {
             }
             Self::RemoveMember(name) => remove_member(document, name),
             Self::Certificates(paths) => set_certificates(root, paths),
+            Self::ClientCa("") => child_table(root, "tls")?.remove("client_ca").map(drop),
+            Self::ClientCa(path) => {
+                child_table(root, "tls").map(|tls| set(tls, "client_ca", path.into()))
+            }
             Self::Release { version, source } => set_release(root, version, source),
             Self::Package => remove_release(root),
             Self::DataDir(dir) => {
@@ -294,10 +300,11 @@ fn remove_item(array: &mut Array, index: usize) {
 }
 
 fn set_backup(root: &mut Table, schedule: &str, keep: &str) -> Option<()> {
-    if schedule.is_empty() {
-        return root.remove("backup").map(drop);
-    }
     let backup = child_table(root, "backup")?;
+    if schedule.is_empty() {
+        set(backup, "schedule", NO_SCHEDULE.into());
+        return Some(());
+    }
     set(backup, "schedule", schedule.into());
     if keep.is_empty() {
         backup.remove("keep");
@@ -427,13 +434,14 @@ mod tests {
     }
 
     #[test]
-    fn a_schedule_is_added_changed_and_removed() {
+    fn a_schedule_is_added_changed_and_ended() {
         let daily = edited(SAMPLE, Edit::Backup { schedule: "daily", keep: "3" });
         assert_eq!(daily, format!("{SAMPLE}\n[backup]\nschedule = \"daily\"\nkeep = 3\n"));
         let hourly =
             edited(&format!("{daily}dir = '/b'\n"), Edit::Backup { schedule: "hourly", keep: "" });
         assert_eq!(hourly, format!("{SAMPLE}\n[backup]\nschedule = \"hourly\"\ndir = '/b'\n"));
-        assert_eq!(edited(&hourly, Edit::Backup { schedule: "", keep: "3" }), SAMPLE);
+        let ended = edited(&hourly, Edit::Backup { schedule: "", keep: "3" });
+        assert_eq!(ended, hourly.replace("hourly", "none"));
     }
 
     #[test]

@@ -368,7 +368,7 @@ fn etcd(lines: &str) -> Result<Etcd, String> {
 
 #[test]
 fn a_release_its_source_and_its_settings_are_read_and_written_back() {
-    assert_eq!(etcd(""), Ok(Etcd::default()));
+    assert_eq!(etcd(""), Ok(Etcd::safe()));
     let mut found = etcd(
         "version = \"v3.6.17\"\nsource = \"releases/\"\n\
          settings = { quota-backend-bytes = 8_589_934_592, ETCD_LOG_LEVEL = \"warn\", \

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use toml::Value;
 
-use super::{Spec, VERSION};
+use super::{NO_SCHEDULE, Spec, VERSION};
 use crate::cluster::{
     Address, Cluster, Etcd, Login, Member, TlsPaths, backup::BackupPolicy, etcd::Source,
     extra_name::ExtraName, firewall::FirewallPolicy, url_login::SplitUrl,
@@ -55,7 +55,7 @@ pub(super) fn write_spec(spec: &Spec) -> String {
     }
 
     lines.extend(ssh_table(&cluster.login, jump.as_deref()));
-    lines.extend(tls_table(&cluster.tls, extra_names, etcd.client_ca.as_deref()));
+    lines.extend(tls_table(&cluster.tls, extra_names, etcd));
     lines.extend([
         String::new(),
         "# Settings on the nodes.".to_owned(),
@@ -63,7 +63,10 @@ pub(super) fn write_spec(spec: &Spec) -> String {
         path("data_dir", &cluster.data_dir),
     ]);
     lines.extend(release(etcd));
-    lines.extend(etcd.backup.iter().flat_map(backup));
+    lines.extend(etcd.backup_in_file().into_iter().flat_map(backup));
+    if etcd.declines_backups() {
+        lines.extend([String::new(), "[backup]".to_owned(), line("schedule", NO_SCHEDULE)]);
+    }
     lines.extend(firewall.iter().flat_map(firewall_table));
     for entry in &cluster.members {
         lines.extend(member(entry, client_addresses.get(&entry.name).copied()));
@@ -89,7 +92,7 @@ fn ssh_table(default_login: &Login, jump: Option<&str>) -> Vec<String> {
     lines
 }
 
-fn tls_table(tls: &TlsPaths, extra_names: &[ExtraName], client_ca: Option<&Path>) -> Vec<String> {
+fn tls_table(tls: &TlsPaths, extra_names: &[ExtraName], etcd: &Etcd) -> Vec<String> {
     let mut lines = vec![
         String::new(),
         "# Certificate files on this computer. cert and key can contain {member}.".to_owned(),
@@ -102,7 +105,7 @@ fn tls_table(tls: &TlsPaths, extra_names: &[ExtraName], client_ca: Option<&Path>
         let names: Vec<_> = extra_names.iter().map(ToString::to_string).collect();
         lines.push(format!("extra_names = {}", Value::from(names)));
     }
-    if let Some(ca) = client_ca {
+    if let Some(ca) = etcd.client_ca.as_ref().or(etcd.admits_whole_ca.then_some(&tls.ca)) {
         lines.push("# Only certificates of this CA can connect as clients.".to_owned());
         lines.push(path("client_ca", ca));
     }

@@ -20,7 +20,7 @@ use crate::cluster::EtcdVersion;
 /// Each function proposes the changes that would resolve one kind of difference.
 type Difference = fn(Situation<'_>, &[MemberEntry], &mut NextChange);
 
-const DIFFERENCES: [Difference; 18] = [
+const DIFFERENCES: [Difference; 19] = [
     old_cluster,
     stopped_members,
     unfinished_restore,
@@ -32,6 +32,7 @@ const DIFFERENCES: [Difference; 18] = [
     unfinished_joins,
     dead_and_missing_members,
     corrupt_alarm,
+    restricted_members,
     extra_members,
     changed_certificates,
     changed_settings,
@@ -257,6 +258,14 @@ fn remove_gone_member(situation: Situation<'_>, member: &MemberEntry, next: &mut
 }
 
 fn missing_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
+    // A member outside the file cannot be told a newcomer's name, and might be the leader.
+    let (staying, leaving): (Vec<&MemberEntry>, Vec<_>) =
+        members.iter().partition(|member| is_in_file(situation, member, members));
+    let is_any_leaver_up = leaving.iter().any(|member| situation.is_up(member.id));
+    if situation.observed.lists_peers && is_any_leaver_up && !staying.is_empty() {
+        return;
+    }
+
     for (index, node) in situation.observed.nodes.iter().enumerate() {
         if situation.member_at(index, members).is_some() {
             continue;
@@ -269,6 +278,14 @@ fn missing_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut
         let knows_learners = situation.version().is_none_or(EtcdVersion::knows_learners);
         let kind = if knows_learners { ChangeKind::JoinAsLearner } else { ChangeKind::JoinAsVoter };
         next.offer_with_release(situation, Change::for_nodes(kind, vec![index]));
+    }
+}
+
+/// Restarts the members that would refuse a new certificate, before a removal takes away the vote
+/// that keeps the quorum during each restart.
+fn restricted_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
+    if situation.is_restricted() {
+        changed_settings(situation, members, next);
     }
 }
 

@@ -27,6 +27,8 @@ pub struct Observed {
     /// The local CA file has the members' old CA as well as the new one, so a CA rotation never
     /// drops the old one.
     pub keeps_old_ca: bool,
+    /// The members accept only the peers that their settings name.
+    pub lists_peers: bool,
     /// The release in the file. `None`: members keep their etcd, and new ones get the package.
     pub target_version: Option<EtcdVersion>,
     /// The version to which etcd has been told to downgrade. Its patch number is 0.

@@ -73,6 +73,7 @@ fn healthy() -> Observed {
         older_file: false,
         kept_trust: None,
         keeps_old_ca: false,
+        lists_peers: false,
         target_version: None,
         downgrade: None,
         corrupt: false,
@@ -191,6 +192,27 @@ fn a_stopped_member_starts_before_any_other_restarts() {
     let whys = plan_lines(&observed);
     assert_eq!(whys[0], "Bring back icc-etcd-4, which has its data");
     assert_eq!(whys[1..], [2, 3, 5, 1].map(|n| format!("Restart icc-etcd-{n}")));
+}
+
+#[test]
+fn members_that_list_their_peers_learn_the_new_name_and_the_leaver_goes_before_the_join() {
+    use ChangeKind::{JoinAsLearner, Promote, Remove, Restart};
+
+    // The leader leaves the file, and a new machine takes its place there.
+    let mut observed = healthy();
+    observed.nodes[0] = Some(fresh_node());
+    let lists = observed.reports.iter_mut().filter_map(|report| report.members.as_mut());
+    lists.for_each(|members| members[0].node = None);
+    let request = ResolvedRequest { remove: vec![MemberId(1)], ..ResolvedRequest::default() };
+    assert_eq!(kinds(&observed, &request), (vec![JoinAsLearner, Promote, Remove], None));
+
+    observed.lists_peers = true;
+    for node in observed.nodes.iter_mut().skip(1).flatten() {
+        node.settings.up_to_date = false;
+        node.refuses_new_certificates = true;
+    }
+    let expected = vec![Restart, Restart, Restart, Restart, Remove, JoinAsLearner, Promote];
+    assert_eq!(kinds(&observed, &request), (expected, None));
 }
 
 fn kinds(observed: &Observed, request: &ResolvedRequest) -> (Vec<ChangeKind>, Option<Reason>) {

@@ -44,6 +44,7 @@ impl FileVersion {
                 client,
                 root_user,
                 key: _,
+                certificates: _,
                 archives: _,
                 folder_keys: _,
             } = files;
@@ -53,8 +54,11 @@ impl FileVersion {
             lines.extend(client.iter().flat_map(|c| [c.ca.clone(), c.cert.clone()]));
             lines.extend(root_user.iter().map(|root_user| root_user.cert.clone()));
             lines.extend(etcd.version.map(|version| version.to_string()));
-            lines.extend(etcd.variables().map(|(key, value)| format!("{key}={value}")));
-            if let Some(BackupPolicy { schedule, keep, dir, after, keeps_week: _ }) = &etcd.backup {
+            lines.extend(etcd.variables_in_file().map(|(key, value)| format!("{key}={value}")));
+            lines.extend(etcd.declines_backups().then(|| "backup none".to_owned()));
+            if let Some(BackupPolicy { schedule, keep, dir, after, keeps_week: _ }) =
+                etcd.backup_in_file()
+            {
                 lines.push(format!("backup {schedule} {keep} {dir}"));
                 lines.extend(after.iter().map(|command| command.reveal().to_owned()));
             }

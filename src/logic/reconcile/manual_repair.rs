@@ -13,7 +13,6 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 
 use self::cause::Cause;
-use super::quota::{QUOTA_VARIABLE, parse_quota};
 use crate::{
     cluster::{MemberId, MemberName, url::host_of},
     event::{observation::KnownMember, words::list},
@@ -21,7 +20,10 @@ use crate::{
         findings::{Diagnosis, Key, found, journal, values},
         plan::CertificateState,
         script::quote,
-        steps::SurveyedNode,
+        steps::{
+            SurveyedNode,
+            quota::{QUOTA_VARIABLE, parse_quota},
+        },
         survey::{Facts, facts::RunningEtcd, service::Service},
     },
 };

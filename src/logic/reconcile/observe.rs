@@ -5,9 +5,7 @@ use std::collections::BTreeMap;
 use super::{
     Inputs, KnownCluster, address, divergence,
     existing::{local_member_list, responding_members},
-    file_version, firewall,
-    quota::{QUOTA_VARIABLE, fits_quota, leaves_room},
-    succession,
+    file_version, firewall, succession,
 };
 use crate::{
     cluster::{Address, Cluster, ClusterId, Digest, Identity, Member, MemberId, MemberName},
@@ -24,7 +22,10 @@ use crate::{
         script::task_name,
         steps::{
             ExistingCluster, NodeInputs, Operation, OperationKind, Role, SurveyedNode,
-            configure::env_file, members::placeholder_url, request::Defragment,
+            configure::env_file,
+            members::placeholder_url,
+            quota::{QUOTA_VARIABLE, fits_quota, leaves_room},
+            request::Defragment,
             start_over::has_token,
         },
         survey::{
@@ -62,6 +63,7 @@ impl<'a> Observer<'a> {
                 || self.has_missed_takeover(),
             kept_trust,
             keeps_old_ca: self.keeps_old_ca(),
+            lists_peers: self.surveys.values().any(|node| node.inputs.etcd.lists_peers()),
             target_version: self.surveys.values().find_map(|node| node.inputs.etcd.version),
             downgrade: self.running().find_map(|etcd| etcd.downgrade),
             corrupt: self.running().any(|etcd| etcd.is_corrupt),

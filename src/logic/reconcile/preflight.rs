@@ -5,14 +5,17 @@ use std::collections::BTreeSet;
 
 use itertools::Itertools;
 
-use super::{address::old_address, obstacle, quota::fits_quota, takeover};
+use super::{address::old_address, obstacle, takeover};
 use crate::{
-    cluster::etcd::variable,
+    cluster::{defaults::QUOTA_FLAG, etcd::variable},
     logic::{
         findings::{Diagnosis, Key, found, journal, values, warning},
         plan::Access,
         script::layout::MIN_FREE_KIB,
-        steps::{NodeContext, NodeInputs, SurveyedNode, configure::env_file},
+        steps::{
+            NodeContext, NodeFiles, NodeInputs, SurveyedNode, configure::env_file,
+            quota::fits_quota,
+        },
         survey::Facts,
     },
 };
@@ -42,22 +45,46 @@ pub fn unmanageable<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Dia
     nodes.filter(NodeContext::is_member).filter_map(|node| obstacle::finding(&node)).collect()
 }
 
-/// Reports that scheduled backups cannot authenticate: the backup timer has certificates, but no
-/// password. This is only a warning if the timer is already installed.
+/// Reports that scheduled backups cannot authenticate. That blocks only a run which would install
+/// a schedule from the file.
 fn backup_login(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    let process = node.facts.process.as_ref()?;
-    let lacks_access = node.facts.running()?.access > Access::Granted;
-    if node.inputs.etcd.backup.is_none() || !lacks_access {
-        return None;
+    node.files.etcd.backup.as_ref()?;
+    let login = missing_backup_login(node.facts, node.files)?;
+    if node.inputs.etcd.backup.is_none() {
+        return Some(match login {
+            BackupLogin::Certificate => found(Key::BACKUPS_POSTPONED, None, values!()),
+            BackupLogin::Password => found(Key::BACKUPS_POSTPONED_PASSWORD, None, values!()),
+        });
     }
 
-    let key = match (process.is_on("ETCD_CLIENT_CERT_AUTH"), &node.files.root_user) {
-        (true, Some(_)) => return None,
-        (true, None) => Key::BACKUP_LOGIN_CERTIFICATE,
-        (false, _) => Key::BACKUP_LOGIN,
+    let key = match login {
+        BackupLogin::Certificate => Key::BACKUP_LOGIN_CERTIFICATE,
+        BackupLogin::Password => Key::BACKUP_LOGIN,
     };
     let report = if node.facts.backup_timer.is_some() { warning } else { found };
     Some(report(key, None, values!()))
+}
+
+/// What a backup would need to log in to etcd.
+#[derive(Clone, Copy, Debug)]
+pub enum BackupLogin {
+    /// The root user's certificate.
+    Certificate,
+    /// etcd takes no user from a certificate, and the timer has no password.
+    Password,
+}
+
+/// What the node's backup timer lacks, if etcd's authentication keeps it out.
+pub fn missing_backup_login(facts: &Facts, files: &NodeFiles) -> Option<BackupLogin> {
+    let process = facts.process.as_ref()?;
+    if facts.running()?.access <= Access::Granted {
+        return None;
+    }
+    if process.is_on("ETCD_CLIENT_CERT_AUTH") {
+        files.root_user.is_none().then_some(BackupLogin::Certificate)
+    } else {
+        Some(BackupLogin::Password)
+    }
 }
 
 /// The settings of a new cluster that its etcd ignores. That shows only once etcd is installed.
@@ -96,7 +123,8 @@ fn rejected_settings<'a>(
 fn quota(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let NodeContext { facts, inputs, .. } = *node;
     let key = "ETCD_QUOTA_BACKEND_BYTES";
-    let wanted = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
+    let wanted = inputs.etcd.setting(QUOTA_FLAG);
+    let wanted = wanted.as_deref();
     let is_ours = wanted.is_some() || facts.set_by_file.contains(key);
     let bytes = facts.running().map(|etcd| etcd.db_bytes).or(facts.db_bytes)?;
     let values = values!(quota = wanted.unwrap_or("the default of 2147483648"), bytes = bytes);

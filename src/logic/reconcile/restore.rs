@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 
-use super::{Assessment, Inputs, observe::Observer, quota::quota_bytes};
+use super::{Assessment, Inputs, observe::Observer};
 use crate::{
     base::units::age,
     cluster::{
@@ -23,6 +23,7 @@ use crate::{
                 record::highest_revision,
                 snapshot::{Alarm, Snapshot, SnapshotMember, is_database_copy},
             },
+            quota::quota_bytes,
         },
         survey::{Facts, records::RestoreRecord},
     },

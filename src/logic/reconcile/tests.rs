@@ -629,6 +629,8 @@ fn a_cluster_from_another_file_is_taken_over_only_by_its_id() {
         let request =
             Request { consents: Consents { adopt, ..Consents::default() }, ..Request::default() };
         let known = known.map(|cluster| KnownCluster {
+            defaults: crate::cluster::defaults::Defaults::default(),
+            has_default_backups: false,
             cluster,
             members: Vec::new(),
             index: None,

@@ -92,6 +92,8 @@ pub struct PlanText<'a> {
     /// Each machine's operating system and etcd version.
     machines: Vec<(&'a Member, String)>,
     files: Vec<FileChange>,
+    /// The settings that a setup adds to those in the cluster file.
+    defaults: BTreeMap<String, String>,
     /// The etcd version that the nodes will run. `None` if apt does not offer one yet.
     version: Option<EtcdVersion>,
     release_notes: Vec<ReleaseNote>,
@@ -166,6 +168,10 @@ impl<'a> PlanText<'a> {
             package_removal_nodes,
             machines,
             files: contexts().flat_map(files::changes).collect(),
+            defaults: contexts()
+                .take(1)
+                .flat_map(|node| node.inputs.etcd.defaults_in_force())
+                .collect(),
             version,
             release_notes: reconcile::release_notes(cluster, surveys, &[]),
             existing: contexts().find_map(|node| node.inputs.existing.clone()),
@@ -355,7 +361,7 @@ impl<'a> PlanText<'a> {
     fn render(&self, table: &str, form: Form) -> String {
         let steps = match &self.changes {
             Some(changes) => self.changes(changes, form),
-            None => self.setup_steps(form),
+            None => self.setup_steps(form) + &self.defaults(),
         };
         let rules = if self.is_up_to_date() {
             String::new()
@@ -407,6 +413,14 @@ impl<'a> PlanText<'a> {
             format!("\n{number} {title:<13} {about}\n{}", self.tasks(tasks, form == Form::Verbose))
         });
         steps.collect()
+    }
+
+    fn defaults(&self) -> String {
+        if self.defaults.is_empty() {
+            return String::new();
+        }
+        let lines = self.defaults.iter().map(|(flag, value)| format!("    {flag} = {value}\n"));
+        format!("\nDefaults, which [etcd.settings] can override:\n{}", lines.collect::<String>())
     }
 
     fn deleted(&self) -> String {

@@ -8,7 +8,9 @@ use std::{
 
 use super::{Observed, node_report::NodeReport};
 use crate::{
-    cluster::{Address, Cluster, Digest, Etcd, Member, file::flag_name, kubeadm, url::host_of},
+    cluster::{
+        Address, Cluster, Digest, Etcd, Member, defaults::Defaults, file::flag_name, url::host_of,
+    },
     event::observation::MemberSeen,
     logic::{
         reconcile::merge_difference,
@@ -21,7 +23,7 @@ use crate::{
         steps::{NodeFiles, NodeInputs, applied::NodeValues, configure::env_file},
         survey::{
             Answer,
-            settings::{KEPT_LIST_PREFIX, KEY_LIST_PREFIX, parse_key_list},
+            settings::{DEFAULTS_PREFIX, KEPT_LIST_PREFIX, KEY_LIST_PREFIX, parse_key_list},
         },
     },
 };
@@ -36,6 +38,8 @@ pub struct InstalledFiles {
     listed: Option<BTreeSet<String>>,
     /// The variables whose values a takeover has left to the user.
     kept: BTreeSet<String>,
+    /// The cluster's defaults, if the settings file records any.
+    defaults: Option<Defaults>,
     /// The process is known to run with other settings than the file has.
     needs_restart: bool,
     /// The member's certificate as PEM; empty if it cannot be read.
@@ -47,6 +51,7 @@ impl InstalledFiles {
         NodeValues::function()
             .var("key_list", KEY_LIST_PREFIX)
             .var("kept_list", KEPT_LIST_PREFIX)
+            .var("defaults", DEFAULTS_PREFIX)
             .var("certificate", CERT)
             .include(include_str!("installed.sh"))
     }
@@ -58,6 +63,7 @@ impl InstalledFiles {
             values: NodeValues::parse(&output.lines().collect::<Vec<_>>()),
             listed: values("listed").next().map(parse_key_list),
             kept: values("kept").flat_map(parse_key_list).collect(),
+            defaults: values("defaults").next().map(Defaults::parse),
             needs_restart: values("needs-restart").next().is_some(),
             certificate: values("pem ").flat_map(|line| [line, "\n"]).collect(),
         }
@@ -68,9 +74,9 @@ impl InstalledFiles {
     }
 
     fn differences(&self, wanted: &NodeFiles, data_dir: &Path) -> Vec<Difference> {
-        let etcd = &wanted.etcd;
-        let renamed =
-            etcd.version.and_then(|version| kubeadm::with_renamed_settings(etcd, version));
+        let defaults = self.defaults.as_ref().unwrap_or(&wanted.etcd.defaults).clone();
+        let etcd = &Etcd { defaults, ..Etcd::clone(&wanted.etcd) };
+        let renamed = etcd.version.and_then(|version| etcd.renamed_for(version));
         let mut all = self.other_settings(etcd);
         if renamed.is_some_and(|renamed| self.other_settings(&renamed).is_empty()) {
             all.clear();

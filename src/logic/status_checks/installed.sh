@@ -3,7 +3,7 @@ print_values
 if [ -r "$env_file" ]; then
   keys=$(sed -n "s/^$key_list//p" "$env_file")
   echo "listed $keys"
-  sed -n "s/^$kept_list/kept/p" "$env_file"
+  sed -n "s/^$kept_list/kept/p; s/^$defaults/defaults/p" "$env_file"
   # Only root can see whether the process has started with these settings.
   running=$({ tr '\0' '\n' <"/proc/$(systemctl show -p MainPID --value etcd)/environ"; } 2>/dev/null) || :
   if printf '%s\n' "$running" | grep -q '^ETCD_NAME='; then

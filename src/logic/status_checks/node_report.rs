@@ -11,7 +11,9 @@ use crate::{
             layout::{BACKUP_SUMMARY, MIN_FREE_KIB},
         },
         steps::{
-            applied::NodeHistory, backup::status::BackupEntry, preflight::disk_finding,
+            applied::NodeHistory,
+            backup::status::BackupEntry,
+            preflight::{RECOMMENDED_FREE_KIB, disk_finding},
             verify::measurement::nearly_full,
         },
         survey::records::TimerState,
@@ -71,12 +73,13 @@ impl DiskUsage {
     }
 
     /// The finding of `check`, unless the disk is merely small: that would alert forever.
-    pub fn warning(self, cluster: &Cluster, node: &MemberName) -> Option<Diagnosis> {
+    pub fn warning(self, cluster: &Cluster, node: &MemberName, quota: u64) -> Option<Diagnosis> {
         let size_kib = self.used_kib.saturating_add(self.free_kib);
         if self.free_kib >= MIN_FREE_KIB && nearly_full(self.used_kib, Some(size_kib)).is_none() {
             return None;
         }
-        disk_finding(cluster, node, self.free_kib)
+        (self.free_kib < RECOMMENDED_FREE_KIB)
+            .then(|| disk_finding(cluster, node, self.free_kib, quota))
     }
 }
 
@@ -96,7 +99,7 @@ mod tests {
             ("disk - -", None),
         ] {
             let disk = NodeReport::parse(&node, output).disk;
-            let warning = disk.and_then(|disk| disk.warning(&lab(), &node));
+            let warning = disk.and_then(|disk| disk.warning(&lab(), &node, 2 << 30));
             assert_eq!(warning.as_ref().map(Diagnosis::id), expected, "{output}");
         }
     }

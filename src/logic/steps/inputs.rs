@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use crate::{
-    cluster::{Address, Cluster, ClusterId, Etcd, EtcdVersion, Identity, MemberId, kubeadm},
+    cluster::{
+        Address, Cluster, ClusterId, Etcd, EtcdVersion, Identity, MemberId,
+        defaults::MemberCertificates,
+    },
     logic::{
         steps::{
             Assignment, ExistingCluster, NodeFiles, Request,
@@ -22,8 +25,10 @@ use crate::{
 /// The run's inputs for one node. None of them is observed on that node.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeInputs {
-    /// The `[etcd]` section of the cluster file, with settings named as this node's etcd expects.
+    /// The `[etcd]` section of the cluster file and the cluster's defaults, with settings named as
+    /// this node's etcd expects.
     pub etcd: Arc<Etcd>,
+    pub certificates: Arc<MemberCertificates>,
     /// The member's `client_address` in the cluster file.
     pub client_address: Option<Address>,
     pub folder_keys: Arc<FolderKeys>,
@@ -60,6 +65,7 @@ impl NodeInputs {
         let NodeFiles {
             client_address,
             folder_keys,
+            certificates,
             ca: _,
             cert: _,
             key: _,
@@ -68,15 +74,18 @@ impl NodeInputs {
             client: _,
             root_user: _,
         } = files;
-        Self { client_address: *client_address, folder_keys: Arc::clone(folder_keys), ..self }
+        Self {
+            client_address: *client_address,
+            folder_keys: Arc::clone(folder_keys),
+            certificates: Arc::clone(certificates),
+            ..self
+        }
     }
 
     /// Renames the settings that quorate chose to their spelling in `version`. A member that
     /// already runs that version with the old names gets a warning instead of a restart.
     pub(crate) fn follow_renames(&mut self, facts: &Facts, version: Option<EtcdVersion>) {
-        let Some(renamed) =
-            version.and_then(|version| kubeadm::with_renamed_settings(&self.etcd, version))
-        else {
+        let Some(renamed) = version.and_then(|version| self.etcd.renamed_for(version)) else {
             return;
         };
         if facts.installed != version || env_file::lacks_settings(facts, self) {
@@ -140,6 +149,7 @@ impl SurveyedNode {
     pub fn new(mut facts: Facts, etcd: &Arc<Etcd>) -> Self {
         facts.offered = etcd.version.or(facts.offered);
         let mut inputs = NodeInputs { etcd: Arc::clone(etcd), ..NodeInputs::default() };
+        inputs.use_defaults(facts.defaults.as_ref().unwrap_or(&etcd.defaults), &facts);
         inputs.follow_renames(&facts, facts.installed.or(etcd.version));
         Self { facts, inputs }
     }
@@ -147,7 +157,10 @@ impl SurveyedNode {
     /// See [`NodeInputs::for_files`].
     #[must_use]
     pub fn for_files(self, files: &NodeFiles) -> Self {
-        Self { inputs: self.inputs.for_files(files), ..self }
+        let mut inputs = self.inputs.for_files(files);
+        // The peer port has to accept the certificates in these files.
+        inputs.use_defaults(&inputs.etcd.defaults.clone(), &self.facts);
+        Self { inputs, ..self }
     }
 }
 

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
 use super::private_keys::FolderKeys;
 use crate::{
-    cluster::{Address, Digest, Etcd, MemberName},
+    cluster::{Address, Digest, Etcd, MemberName, defaults::MemberCertificates},
     logic::{script::LocalFile, spec::Spec},
 };
 
@@ -18,7 +18,9 @@ pub struct NodeFiles {
     pub cert: String,
     /// The member's key.
     pub key: LocalFile,
-    /// The etcd version and settings from the cluster file.
+    /// What all members' certificates say.
+    pub certificates: Arc<MemberCertificates>,
+    /// The etcd version and this member's settings from the cluster file.
     pub etcd: Arc<Etcd>,
     /// The member's `client_address` in the cluster file.
     pub client_address: Option<Address>,
@@ -66,7 +68,9 @@ impl NodeFiles {
             jump: _,
             disposable: _,
         } = spec;
-        let files = Self::placeholder(cluster.tls.key_of(name), Arc::clone(etcd));
+        let own = cluster.member(name).map(|member| Arc::new(etcd.for_member(member.address)));
+        let files =
+            Self::placeholder(cluster.tls.key_of(name), own.unwrap_or_else(|| Arc::clone(etcd)));
         Self { client_address: client_addresses.get(name).copied(), ..files }
     }
 
@@ -83,6 +87,7 @@ impl NodeFiles {
             ca: "(ca.pem)\n".to_owned(),
             cert: "(kubernetes.pem)\n".to_owned(),
             key,
+            certificates: Arc::default(),
             etcd,
             client_address: None,
             archives: None,

@@ -14,9 +14,11 @@ use super::{
     configure::{client_address, env_file, etcdctl_profile},
     firewall,
     install::{apt_cache, tarball},
+    quota,
 };
 use crate::{
-    cluster::{Address, Cluster, Digest, Member, MemberName, Release, kubeadm, releases::Feature},
+    base::units,
+    cluster::{Address, Cluster, Digest, Member, MemberName, kubeadm, releases::Feature},
     event::{observation::NodeSeen, words},
     logic::{
         findings::{self, Diagnosis, FindingId, Key, Values, found, values, warning},
@@ -39,8 +41,8 @@ use crate::{
     },
 };
 
-/// Less free space gets a warning, because etcd's default quota is 2 GB.
-const RECOMMENDED_FREE_KIB: u64 = 2 << 20;
+/// Less free space gets a warning, however small the quota is.
+pub(crate) const RECOMMENDED_FREE_KIB: u64 = 2 << 20;
 
 /// Runs all preflight checks for one node. `tasks` are those that the run has planned for it.
 pub fn check_node(node: &NodeContext<'_>, tasks: &[Task]) -> Vec<Diagnosis> {
@@ -184,7 +186,12 @@ fn check_disk(node: &NodeContext<'_>) -> Option<Diagnosis> {
 
     let largest = node.facts.largest_dirs.iter();
     let evidence = largest.map(|(kib, path)| format!("{} MB in {path}", kib >> 10)).collect();
-    Some(disk_finding(node.cluster, &node.member.name, *free_kib)?.with_evidence(evidence))
+    let quota = quota::quota_bytes(node.facts, node.inputs);
+    // A member has chosen its disk already, and `status` warns when that fills up.
+    let wanted_kib = if node.is_member() || quota == u64::MAX { 0 } else { quota >> 10 };
+    let is_small = *free_kib < wanted_kib.max(RECOMMENDED_FREE_KIB);
+    let finding = || disk_finding(node.cluster, &node.member.name, *free_kib, quota);
+    is_small.then(|| finding().with_evidence(evidence))
 }
 
 /// Reports too little room for etcd's data.
@@ -192,16 +199,15 @@ pub(crate) fn disk_finding(
     cluster: &Cluster,
     node: &MemberName,
     free_kib: u64,
-) -> Option<Diagnosis> {
+    quota: u64,
+) -> Diagnosis {
     let space = describe_space(free_kib);
     if free_kib < MIN_FREE_KIB {
         let dir = cluster.data_dir.display();
-        Some(found(Key::DISK_FULL, Some(node), values!(space = space, dir = dir)))
-    } else if free_kib < RECOMMENDED_FREE_KIB {
-        Some(found(Key::DISK_SMALL, Some(node), values!(space = space)))
-    } else {
-        None
+        return found(Key::DISK_FULL, Some(node), values!(space = space, dir = dir));
     }
+    let quota = if quota == u64::MAX { "any size".to_owned() } else { units::bytes(quota) };
+    found(Key::DISK_SMALL, Some(node), values!(space = space, quota = quota))
 }
 
 fn describe_space(free_kib: u64) -> String {
@@ -243,10 +249,7 @@ fn check_apt_candidate(node: &NodeContext<'_>) -> Option<Diagnosis> {
 /// Before 3.5, etcd's JSON gateway can only connect with the members' certificate.
 fn check_client_ca(node: &NodeContext<'_>) -> Option<Diagnosis> {
     node.inputs.etcd.client_ca.as_ref()?;
-    // A fresh machine has no package lists.
-    let debian = Release::ALL.into_iter().find(|release| release.title() == node.facts.system());
-    let Some(version) = node.facts.installed.or(node.facts.offered).or(debian.map(Release::etcd))
-    else {
+    let Some(version) = node.facts.expected_version() else {
         let awaits_lists = !node.facts.has_apt_lists && !node.is_member();
         return awaits_lists
             .then(|| node_finding(node, Key::CLIENT_CA_UNSUPPORTED_UNKNOWN, values!()));

@@ -18,7 +18,8 @@ use super::{
 };
 use crate::{
     cluster::{
-        Address, ClusterId, EtcdVersion, MemberId, PEER_PORT, Release, releases::Feature, url::Url,
+        Address, ClusterId, EtcdVersion, MemberId, PEER_PORT, Release, defaults::Defaults,
+        releases::Feature, url::Url,
     },
     event::{observation::KnownMember, words::capitalize},
     logic::{
@@ -115,8 +116,10 @@ pub struct Facts {
     pub shared_config: BTreeSet<String>,
     /// The sorted `KEY=value` lines of `/etc/default/etcd`.
     pub settings_lines: Vec<String>,
-    /// The variables that came from `[etcd.settings]`, such as `ETCD_QUOTA_BACKEND_BYTES`.
+    /// The variables that came from `[etcd.settings]` or the defaults, such as `ETCD_MAX_WALS`.
     pub set_by_file: BTreeSet<String>,
+    /// The cluster's defaults, if the settings file records any.
+    pub defaults: Option<Defaults>,
     /// The managed variables whose values a takeover has kept.
     pub kept_keys: BTreeSet<String>,
     pub obstacles: Obstacles,
@@ -421,6 +424,9 @@ impl Facts {
             ("#", _) if format!("# {rest}").starts_with(settings::KEPT_LIST_PREFIX) => {
                 self.kept_keys = settings::parse_key_list(rest);
             }
+            ("#", _) if format!("# {rest}").starts_with(settings::DEFAULTS_PREFIX) => {
+                self.defaults = Some(Defaults::parse(rest));
+            }
             ("#", _) => self.set_by_file = settings::parse_key_list(rest),
             ("upstream", [version]) => self.upstream = version.parse().ok(),
             ("program", [path]) => drop(self.other_programs.insert((*path).to_owned())),
@@ -641,6 +647,12 @@ impl Facts {
     /// Whether `/etc/default/etcd` sets anything.
     pub fn has_settings(&self) -> bool {
         !self.settings_lines.is_empty()
+    }
+
+    /// The etcd that the node has or would get. Without apt's package lists, only a Debian release tells.
+    pub fn expected_version(&self) -> Option<EtcdVersion> {
+        let debian = || Release::ALL.into_iter().find(|release| release.title() == self.system());
+        self.installed.or(self.offered).or_else(|| debian().map(Release::etcd))
     }
 
     /// The operating system's display name, such as `Debian 12`.

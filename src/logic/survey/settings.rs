@@ -14,6 +14,9 @@ pub const KEY_LIST_PREFIX: &str = "# Set by the cluster file:";
 /// Starts the comment that lists the managed keys whose values a takeover has left to the user.
 pub const KEPT_LIST_PREFIX: &str = "# Kept for the clients from before the takeover:";
 
+/// Starts the comment that records the cluster's defaults.
+pub const DEFAULTS_PREFIX: &str = "# Defaults of this cluster:";
+
 /// Parses the variable names from a line with one of these prefixes.
 pub(crate) fn parse_key_list(line: &str) -> BTreeSet<String> {
     let is_name_char = |c: char| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_';

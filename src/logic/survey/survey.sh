@@ -195,7 +195,7 @@ else
   find_static_pods /etc/kubernetes/manifests/*
   find_stray_data "$data"
 fi
-[ -e /etc/default/etcd ] && grep -e "^$key_list" -e "^$kept_list" /etc/default/etcd
+[ -e /etc/default/etcd ] && grep -e "^$key_list" -e "^$kept_list" -e "^$defaults" /etc/default/etcd
 [ -x /opt/etcd/current/etcd ] && echo "upstream $(readlink /opt/etcd/current)"
 for f in /usr/local/bin/etcd /usr/local/bin/etcdctl /usr/local/bin/etcdutl; do
   # quorate's own files here are links, and a script.

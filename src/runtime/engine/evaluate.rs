@@ -1,6 +1,7 @@
 //! Runs the checks of the whole cluster on what the run knows: before the first change, and at the end.
 
 mod certificates;
+pub mod client_ca;
 mod lab;
 mod missing_keys;
 mod repair_first;
@@ -217,6 +218,7 @@ fn preflight_findings(
     }
     found.extend(unconfirmed_end(config, overview));
     found.extend(shared_ca::finding(config, plan));
+    found.extend(client_ca::finding(config, overview));
     overview.explain_blocker(config).into_iter().chain(Source::Check.of(found)).collect()
 }
 

@@ -5,6 +5,7 @@
 
 pub(crate) mod archives;
 pub(crate) mod key_gaps;
+mod member_names;
 pub(super) mod old_ca;
 
 use std::{
@@ -188,7 +189,23 @@ impl Vault {
             };
             self.node_files.insert(member.name.clone(), node_files);
         }
+
+        let certificates = Arc::new(member_names::read(spec, &self.node_files));
+        for files in self.node_files.values_mut() {
+            files.certificates = Arc::clone(&certificates);
+        }
         Ok(())
+    }
+
+    /// Notes that the members' CA signs for others too, which its certificates need not show.
+    pub(crate) fn mark_ca_as_shared(&mut self) {
+        for files in self.node_files.values_mut() {
+            Arc::make_mut(&mut files.certificates).is_ca_shared = true;
+        }
+    }
+
+    pub fn has_shared_ca(&self) -> bool {
+        self.node_files.values().any(|files| files.certificates.is_ca_shared)
     }
 
     /// Adds the connected applications. The members keep the old CAs that those still need, and

@@ -57,6 +57,12 @@ pub struct ClusterLock {
     /// taken over.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub client_listeners: BTreeMap<MemberName, IpAddr>,
+    /// The record of the cluster's defaults, for when no node has it.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub defaults: String,
+    /// The nodes have got the timers of the default backups, so a missing one is a fault.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_default_backups: bool,
     /// Older locks lack it.
     pub owner: Option<LockOwner>,
     pub members: Vec<LockedMember>,
@@ -90,6 +96,8 @@ impl ClusterLock {
             has_unknown_clients: false,
             former_cas: BTreeSet::new(),
             client_listeners: BTreeMap::new(),
+            defaults: String::new(),
+            has_default_backups: false,
             owner: None,
             members,
         }

@@ -5,6 +5,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use itertools::Itertools;
+
 use super::{
     CLIENT_CA, CLIENT_PAIR, Discovery, ImportError, Node, NodeSurvey, PEER_CA, PEER_PAIR,
     PairSettings, RemoteKey, SERVER_PAIR, server_certificate,
@@ -13,6 +15,7 @@ use crate::{
     cluster::{
         Address, Cluster, ClusterName, Etcd, EtcdVersion, Login, Member, MemberName, TlsPaths,
         Token,
+        etcd::{ADDRESS_PLACEHOLDER, Baseline},
         file::{self, flag_name},
         secret_setting,
     },
@@ -72,7 +75,11 @@ pub(super) fn describe(
 
     let mut found = Discovery {
         cluster,
-        etcd: Etcd { version: version_to_pin(&all_facts), ..Etcd::default() },
+        etcd: Etcd {
+            version: version_to_pin(&all_facts),
+            baseline: Baseline::Safe,
+            ..Etcd::default()
+        },
         obstacle: takeover_obstacle(&surveyed),
         repair: None,
         needs_tls_move: all_facts.iter().any(|facts| facts.needs_tls_move()),
@@ -93,8 +100,8 @@ pub(super) fn describe(
     found.validate().map_err(ImportError::Unsupported)?;
 
     found.set_data_dir(&all_facts.iter().copied().map(data_dir).collect());
-    found.add_settings(&all_facts);
-    // Without it, the first `up` would remove the timers that quorate has installed.
+    found.add_settings(&surveyed);
+    // The file describes what runs, so without quorate's timers its schedule is `none`.
     let schedule = all_facts.iter().find_map(|facts| facts.backup_schedule.as_ref());
     found.etcd.backup = schedule.map(crate::logic::steps::backup::schedule::policy_of);
     found.add_certificates(&nodes, &surveyed)?;
@@ -150,6 +157,19 @@ fn by_member<T>(
 
 fn setting<'a>(facts: &'a Facts, variable: &str) -> Option<&'a str> {
     facts.process.as_ref()?.setting(variable)
+}
+
+/// The value of a variable that all members have, except for each one's own address in a URL.
+fn shared_value(surveyed: &[(&Node, &NodeSurvey)], variable: &str) -> Option<String> {
+    let values = surveyed.iter().map(|(node, survey)| {
+        let own = format!("//{}:", node.member.address.url_host());
+        let value = setting(&survey.facts, variable)?;
+        Some((value, value.replace(&own, &format!("//{ADDRESS_PLACEHOLDER}:"))))
+    });
+    let (literal, general): (Vec<_>, Vec<_>) =
+        values.collect::<Option<Vec<_>>>()?.into_iter().unzip();
+    let same = literal.into_iter().all_equal_value().ok().filter(|_| surveyed.len() > 1);
+    same.map(str::to_owned).or_else(|| general.into_iter().all_equal_value().ok())
 }
 
 /// Whether the variable is a flag of etcd that `[etcd.settings]` can have.
@@ -247,8 +267,13 @@ impl Discovery {
     }
 
     /// Adds the settings that all members share. A path names a file that a new member would lack.
-    fn add_settings(&mut self, all_facts: &[&Facts]) {
+    fn add_settings(&mut self, surveyed: &[(&Node, &NodeSurvey)]) {
+        let all_facts: Vec<_> = surveyed.iter().map(|(_, survey)| &survey.facts).collect();
         let processes = all_facts.iter().filter_map(|facts| facts.process.as_ref());
+        // The nodes keep their defaults without a line in the file.
+        let defaults =
+            all_facts.iter().find_map(|facts| facts.defaults.clone()).unwrap_or_default();
+        let defaults = Etcd { defaults, ..Etcd::default() }.all_settings();
         let rejected = all_facts.iter().flat_map(|facts| facts.queries.inspection.rejected.keys());
         let rejected: BTreeSet<_> = rejected.cloned().collect();
 
@@ -264,9 +289,14 @@ impl Discovery {
                 continue;
             }
 
-            let is_shared = all_facts.iter().all(|facts| setting(facts, variable) == Some(value));
+            if defaults.get(&flag) == Some(value) {
+                continue;
+            }
+
+            let shared = shared_value(surveyed, variable);
+            let is_shared = shared.is_some();
             let is_word = flag.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
-            self.etcd.settings.insert(flag.clone(), value.clone());
+            self.etcd.settings.insert(flag.clone(), shared.unwrap_or_else(|| value.clone()));
             let has_path = value.split([',', '=']).any(|part| part.starts_with('/'));
             let is_secret = secret_setting::is_secret(&flag, value);
             if !is_shared || !is_word || has_path || is_secret || self.validate().is_err() {

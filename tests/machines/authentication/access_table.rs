@@ -12,7 +12,7 @@ use crate::support::{
 
 const STEPS: &str = "Give an application a user and a prefix";
 const METRICS_PORT: &str = "listen-metrics-urls = \"http://0.0.0.0:2381\"";
-const CLOSED_PEER_PORT: &str = "peer-cert-allowed-hostname = \"localhost\"";
+const OPEN_PEER_PORT: &str = "peer-cert-allowed-hostname = \"\"";
 /// No role has a permission for this key.
 const OTHER_KEY: &str = "/other/key";
 
@@ -70,7 +70,6 @@ impl<'a> Trial<'a> {
         trial.folder.edit("\"kubernetes", "\"{member}");
         trial.folder.save();
         if certificates == Certificates::Own {
-            trial.folder.add_line("etcd.settings", CLOSED_PEER_PORT);
             trial.folder.issue_missing();
         } else {
             shell(
@@ -84,7 +83,10 @@ impl<'a> Trial<'a> {
         }
         match certificates {
             Certificates::Own => {}
-            Certificates::Company => trial.get_clients_from_ca_team(),
+            Certificates::Company => {
+                trial.folder.add_line("etcd.settings", OPEN_PEER_PORT);
+                trial.get_clients_from_ca_team();
+            }
             Certificates::ClientCa => {
                 trial.folder.add_line("tls", "client_ca = \"client-ca.pem\"");
                 trial.folder.issue_missing();

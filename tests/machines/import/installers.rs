@@ -95,7 +95,7 @@ pub(crate) fn pigsty_with_its_password(lab: &Lab) {
 
     let file = cluster.dir().join("cluster.toml");
     let text = fs::read_to_string(&file).expect("the file");
-    fs::write(&file, format!("{text}\n[backup]\nschedule = \"daily\"\n")).expect("a file");
+    fs::write(&file, text.replace("schedule = \"none\"", "schedule = \"daily\"")).expect("a file");
     cluster.quorate(&["plan", "prod", "--live"]).assert_exit(3).assert_prints("cannot log in");
     fs::write(&file, text).expect("a file");
     cluster.env.clear();

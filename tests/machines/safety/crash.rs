@@ -8,6 +8,7 @@ use crate::support::{
     background::BackgroundRun,
     lab::{Lab, MANAGED_FILES, wait_until},
     run::is_task_end,
+    scenario::Scenario,
 };
 
 /// What a member's settings say before and after it has joined, and that the two other lines are there.
@@ -24,7 +25,10 @@ fn killed_when(lab: &Lab, packages: bool, what: &str, when: impl Fn(&RunEvent) -
     lab.reset(packages);
     let comments = lab.run_on("icc-etcd-1", "sha256sum /etc/default/etcd || :\n");
 
-    let mut going = BackgroundRun::up_with_json(lab);
+    // The fixture was set up from such a file, and so has the defaults that the practice machines' own lacks.
+    let cluster = Scenario::file_only(lab, 3);
+    let mut going =
+        BackgroundRun::spawn(&mut lab.program(&["up", cluster.save(), "--json", "--yes"]));
     going.wait_for_event(what, when);
     going.kill();
     for node in lab.nodes() {
@@ -39,9 +43,7 @@ fn killed_when(lab: &Lab, packages: bool, what: &str, when: impl Fn(&RunEvent) -
             assert!(right, "half written on {node}: {line}");
         }
     }
-    lab.quorate(&["up", &lab.file(), "--plain", "--yes"])
-        .assert_exit(0)
-        .assert_prints("practice is healthy");
+    cluster.run(&["up"]).assert_exit(0).assert_prints("practice is healthy");
     for node in lab.nodes() {
         assert_eq!(lab.run_on(node, &sums), whole[node], "{node}");
         assert_eq!(

@@ -30,6 +30,8 @@ impl Other {
                 let whole = lab.dir().join(name).display().to_string();
                 text.replace(&format!("\"{name}\""), &format!("\"{whole}\""))
             });
+        // The practice machines' own file is a lab's, which has no backups.
+        let text = text.replace("[etcd]\n", "[backup]\nschedule = \"none\"\n\n[etcd]\n");
         fs::write(&file, change(&text)).expect("a file");
         Self { file: file.display().to_string(), state }
     }

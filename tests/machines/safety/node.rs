@@ -68,7 +68,7 @@ pub(crate) fn a_users_own_settings_survive_and_restart_nothing(lab: &Lab) {
     let node = "icc-etcd-2";
     lab.run_on(
         node,
-        "echo ETCD_QUOTA_BACKEND_BYTES=4294967296 >>/etc/default/etcd\n\
+        "echo ETCD_MAX_WALS=9 >>/etc/default/etcd\n\
          printf '[Service]\\nEnvironment=ETCD_LISTEN_METRICS_URLS=http://127.0.0.1:2381\\n' \\\n\
          \x20 >/etc/systemd/system/etcd.service.d/metrics.conf\n\
          systemctl daemon-reload; systemctl restart etcd\n",
@@ -92,7 +92,7 @@ pub(crate) fn a_users_own_settings_survive_and_restart_nothing(lab: &Lab) {
         "cat /etc/default/etcd; rm /etc/systemd/system/etcd.service.d/metrics.conf\n",
     );
     for line in [
-        "ETCD_QUOTA_BACKEND_BYTES=4294967296",
+        "ETCD_MAX_WALS=9",
         "ETCD_CLIENT_CERT_AUTH=\"true\"",
         "ETCD_INITIAL_CLUSTER_STATE=\"existing\"",
     ] {

@@ -16,9 +16,8 @@ use crate::support::{
     scenario::{N1, N2, Scenario},
 };
 
-const METRICS: &str = "listen-metrics-urls = \"http://0.0.0.0:2381\"";
-const PEER_NAME: &str = "peer-cert-allowed-hostname = \"localhost\"";
-/// The lines that a new cluster file has.
+const METRICS: &str = "listen-metrics-urls = \"http://{address}:2381\"";
+const OPEN_PEER_PORT: &str = "peer-cert-allowed-hostname = \"\"";
 pub(crate) const BOTH: &str =
     "listen-metrics-urls = \"http://0.0.0.0:2381\"\npeer-cert-allowed-hostname = \"localhost\"";
 
@@ -65,10 +64,11 @@ pub(crate) fn metrics_need_no_certificate_and_only_members_use_the_peer_port(lab
     let (mut cluster, files) = (Scenario::prepared(lab), Files::new("patroni"));
     files.connect(&cluster, &[]).assert_exit(0);
     let application = pair_in(&files.folder());
+    cluster.settings = OPEN_PEER_PORT;
+    cluster.run(&["up"]).assert_exit(0);
     assert!(peer_port_admits(lab, N1, &application));
-    cluster.run(&["check"]).assert_prints(PEER_NAME).assert_healthy();
 
-    cluster.settings = BOTH;
+    cluster.settings = METRICS;
     lab.run_on(N2, "systemd-run -u squatter /usr/sbin/sshd -D -p 2381\n");
     wait_until("the port is taken", || TcpStream::connect((lab.address(N2), 2381)).is_ok());
     cluster.refuses(&["up"]).assert_prints("icc-etcd-2 has another program on port 2381");

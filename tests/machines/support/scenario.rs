@@ -52,7 +52,7 @@ pub(crate) struct Scenario<'a> {
     pub(crate) nodes: Vec<&'static str>,
     pub(crate) version: Option<&'static str>,
     pub(crate) settings: &'static str,
-    /// The lines of `[backup]`.
+    /// The lines of `[backup]`. Without them, the schedule is `none`, so that no test meets a daily backup at midnight.
     pub(crate) backup: Option<String>,
     /// `None`: the file has no `[firewall]`.
     pub(crate) firewall_clients: Option<Vec<IpAddr>>,
@@ -182,8 +182,9 @@ impl<'a> Scenario<'a> {
                 .map_or_else(|| releases().display().to_string(), |at| format!("http://{at}"));
             format!("version = \"{version}\"\nsource = \"{source}/v{version}\"\n")
         });
-        let backup = self.backup.as_ref().map(|lines| format!("[backup]\n{lines}\n"));
-        let (release, backup) = (release.unwrap_or_default(), backup.unwrap_or_default());
+        let release = release.unwrap_or_default();
+        let backup =
+            format!("[backup]\n{}\n", self.backup.as_deref().unwrap_or(r#"schedule = "none""#));
         let firewall = self.firewall_clients.iter().map(|clients| {
             let clients: Vec<_> = clients.iter().map(ToString::to_string).collect();
             format!("[firewall]\nclients = {clients:?}\n")

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, path::Path, sync::Arc};
 
 use crossterm::event::KeyCode;
 use quorate::{
-    cluster::{Cluster, Release, backup::BackupPolicy, file, kubeadm},
+    cluster::{Cluster, Etcd, Release, file, kubeadm},
     event::{Observation, RunEvent, Step, StepOutcome},
     logic::{
         findings::{Key, found, values},
@@ -324,9 +324,8 @@ fn a_failed_login_is_shown_as_failed_and_offers_the_replacement() {
 fn the_wizards_first_setup_is_one_list() {
     let log = crate::frame::legibility::with_members(NO_PACKAGES, 3);
     let mut model = review(&log, numbered(|_| ()));
-    let mut etcd = kubeadm::etcd(kubeadm::RECOMMENDED);
-    etcd.backup = Some(BackupPolicy::default());
-    etcd.settings.insert("listen-metrics-urls".to_owned(), "http://0.0.0.0:2381".to_owned());
+    let mut etcd = Etcd { version: Some(kubeadm::RECOMMENDED), ..Etcd::safe() };
+    etcd.settings.insert("listen-metrics-urls".to_owned(), "http://{address}:2381".to_owned());
     model.inputs_mut().spec = Some(Spec::new(cluster(), etcd));
     model.capabilities.back = Some(OpenedFrom::Wizard { has_unnamed: false });
     snapshot("review-first-setup", model);

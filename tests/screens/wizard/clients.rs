@@ -276,8 +276,11 @@ fn prometheus_is_offered_a_metrics_port_and_the_clients_keep_their_rules() {
     snapshot("connect-prometheus", prometheus());
     snapshot("edit-monitoring", monitoring());
     for (before, after) in [
-        ("", "http://0.0.0.0:2381"),
-        ("http://127.0.0.1:2381,https://0.0.0.0:9379", "https://0.0.0.0:9379,http://0.0.0.0:2381"),
+        ("", "http://{address}:2381"),
+        (
+            "http://127.0.0.1:2381,https://0.0.0.0:9379",
+            "https://0.0.0.0:9379,http://{address}:2381",
+        ),
         ("http://0.0.0.0:9379", "http://0.0.0.0:9379"),
     ] {
         let mut model = prometheus();

@@ -3,7 +3,12 @@
 use crossterm::event::KeyCode::{Down, End, Enter, Esc, Home};
 use quorate::{
     app::new_cluster::{NewCluster, SaveError},
-    cluster::{EtcdVersion, Release, backup::BackupPolicy, etcd::Source, kubeadm},
+    cluster::{
+        EtcdVersion,
+        backup::BackupPolicy,
+        etcd::{Baseline, Source},
+        kubeadm,
+    },
     logic::{
         spec::Application,
         survey::{Facts, restrictions::PackageRestriction},
@@ -78,22 +83,24 @@ fn pages() {
 }
 
 #[test]
-fn the_purpose_decides_the_version_the_compaction_and_the_backups() {
+fn every_purpose_but_the_lab_leaves_the_cluster_its_defaults() {
     let mut model = etcd();
-    for (used_for, is_lab, compacts) in [
-        (Some(Application::Kubernetes), false, false),
-        (Some(Application::K3s), false, false),
-        (Some(Application::Patroni), false, true),
-        (Some(Application::Apisix), false, true),
-        (None, true, false),
-        (None, false, true),
+    for (used_for, is_lab) in [
+        (Some(Application::Kubernetes), false),
+        (Some(Application::K3s), false),
+        (Some(Application::Patroni), false),
+        (Some(Application::Apisix), false),
+        (None, true),
+        (None, false),
     ] {
         let answers = saved(&mut model);
         assert_eq!((answers.used_for, answers.is_lab), (used_for, is_lab));
 
-        let setting = |flag: &str| answers.etcd.settings.get(flag).map(String::as_str);
-        assert_eq!(setting("auto-compaction-retention"), compacts.then_some("1"));
-        assert_eq!(setting("listen-metrics-urls"), (!is_lab).then_some("http://0.0.0.0:2381"));
+        let settings = answers.etcd.settings.iter().map(|(flag, value)| format!("{flag}={value}"));
+        let metrics = (!is_lab).then_some("listen-metrics-urls=http://{address}:2381");
+        assert_eq!(settings.collect::<Vec<_>>(), Vec::from_iter(metrics));
+        assert_eq!(answers.etcd.baseline, if is_lab { Baseline::Handout } else { Baseline::Safe });
+        assert_eq!(answers.etcd.backup_in_file(), None);
         assert_eq!(answers.etcd.version, (!is_lab).then_some(kubeadm::RECOMMENDED));
         assert_eq!(answers.etcd.backup, (!is_lab).then(BackupPolicy::default));
         key(&mut model, Down);
@@ -194,25 +201,6 @@ fn a_machine_that_cannot_install_the_package_gets_a_release() {
         open(&mut model, Setting::Version);
         type_text(&mut model, "package\n");
         assert_error_below_focus(&model, "package", reason);
-    }
-}
-
-#[test]
-fn a_new_file_closes_the_peer_port_only_if_every_member_can_still_get_in() {
-    let is_closed = |model: &Model| {
-        let cluster = quorate::ui::screen::wizard::answers::etcd::cluster(&model.answers)
-            .expect("valid answers");
-        let etcd = quorate::ui::screen::wizard::answers::etcd::section(&model.answers, &cluster)
-            .expect("valid answers");
-        etcd.settings.get("peer-cert-allowed-hostname").is_some_and(|name| name == "localhost")
-    };
-    let mut model = etcd();
-    assert!(is_closed(&model), "a release");
-    change(&mut model, Setting::Version, "package");
-    for (release, expected) in [(Release::Bullseye, false), (Release::Bookworm, true)] {
-        let login = logged_in(RootAccess::Sudo, 9, Some(Box::new(Facts::assumed(release))));
-        model.answers.nodes.logins.insert("198.18.30.36".parse().expect("an address"), login);
-        assert_eq!(is_closed(&model), expected, "the package of {release}");
     }
 }
 

@@ -4,12 +4,14 @@
 use std::ops::Range;
 
 use quorate::{
-    cluster::Etcd,
+    cluster::{
+        Etcd,
+        defaults::{LOCALHOST, PEER_NAME_FLAG},
+    },
     event::{Step, TaskId},
     logic::{
         plan::{Access, Action, CaStage},
         script::task_name,
-        side_ports::{PEER_NAME, PEER_NAME_FLAG},
         steps::{Assignment, SurveyedNode},
         survey::Answer,
     },
@@ -56,7 +58,7 @@ impl Features {
 /// Adds the features to the settings in the cluster file.
 pub(crate) fn configure(world: &World, operator: &Operator, etcd: &mut Etcd) {
     if world.features.closed_peer_port.contains(&operator.settings_version) {
-        etcd.settings.insert(PEER_NAME_FLAG.into(), PEER_NAME.into());
+        etcd.settings.insert(PEER_NAME_FLAG.into(), LOCALHOST.into());
     }
     if world.features.client_ca.contains(&operator.settings_version) {
         etcd.client_ca = Some("client-ca.pem".into());

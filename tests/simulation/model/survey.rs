@@ -12,7 +12,7 @@ use quorate::{
         plan::{Access, CertificateState, Trust},
         reconcile::addresses_to_query,
         script::{layout, task_name},
-        side_ports::{METRICS_FLAG, metrics_urls},
+        side_ports::{METRICS_FLAG, METRICS_URL},
         steps::{NodeInputs, SurveyedNode},
         survey::{
             Answer, Facts,
@@ -54,12 +54,14 @@ impl Operator {
         world: &World,
         cluster: &Cluster,
     ) -> BTreeMap<MemberName, SurveyedNode> {
-        let mut etcd = Etcd::default();
-        etcd.version = (!world.uses_packages).then(|| RELEASES[self.release]);
+        let mut etcd = Etcd {
+            version: (!world.uses_packages).then(|| RELEASES[self.release]),
+            ..Etcd::default()
+        };
         etcd.settings
             .insert("quota-backend-bytes".into(), quota_bytes(self.settings_version).to_string());
         if self.firewall.is_some() {
-            etcd.settings.insert(METRICS_FLAG.into(), metrics_urls(cluster));
+            etcd.settings.insert(METRICS_FLAG.into(), METRICS_URL.into());
         }
         features::configure(world, self, &mut etcd);
         etcd.backup = self.keep.map(|keep| {

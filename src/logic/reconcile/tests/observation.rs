@@ -27,7 +27,7 @@ fn fields(world: &mut World) -> Fields {
     let mut fields = Fields::new();
     let first = world.list()[0].id;
     add!(fields, world.assess().observed, Observed: cluster bootstrap_id unconfirmed lock older_file kept_trust keeps_old_ca
-        has_member_list target_version downgrade corrupt agreeing access lacking_root_user space unmounted restore
+        lists_peers has_member_list target_version downgrade corrupt agreeing access lacking_root_user space unmounted restore
         unrecorded_restore serving_old_data attempt; nodes reports firewalls);
     add!(fields, firewalls, Firewalls: with_missing_rules with_stale_rules stale_after_removal);
     if let Some(lock) = lock {
@@ -185,6 +185,7 @@ fn cases() -> Vec<Case> {
         case("Node.needs_tls", |w| w.node(1).process.as_mut().unwrap().settings.clear(), true),
         case("Node.tls_move", |w| w.node(1).tls_move = Some(TlsProgress::Halted { has_written: Some(false) }), Some(TlsProgress::Exchanged { revision: None })),
         case("Observed.keeps_old_ca", |w| w.tls(1).keeps_old_ca = true, true),
+        case("Observed.lists_peers", |w| w.surveys.values_mut().for_each(|node| std::sync::Arc::make_mut(&mut node.inputs.etcd).defaults.peer_names.extend(["n1".to_owned()])), true),
         case("Node.moves_data", |w| w.keep_data_in("/old"), true),
         case("Observed.kept_trust", |w| { w.change_ca(); w.request.operation = crate::logic::steps::Operation::Recover; }, Some(Trust::Old)),
         case("Settings.initial", |w| w.node(1).settings_lines.clear(), InitialState::Unwritten),

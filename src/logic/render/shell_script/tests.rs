@@ -38,6 +38,7 @@ fn node_files(key: &Path) -> NodeFiles {
         ca: "ca\nEOF\n".to_owned(),
         cert: "cert\n".to_owned(),
         key: file,
+        certificates: std::sync::Arc::default(),
         etcd: std::sync::Arc::default(),
         archives: None,
         client_address: None,

@@ -24,7 +24,7 @@ use crate::{
         survey::{
             Facts,
             settings::{
-                KEPT_LIST_PREFIX, KEY_LIST_PREFIX, MANAGED_PATTERN, READ_SETTINGS,
+                DEFAULTS_PREFIX, KEPT_LIST_PREFIX, KEY_LIST_PREFIX, MANAGED_PATTERN, READ_SETTINGS,
                 is_bootstrap_setting,
             },
         },
@@ -81,7 +81,10 @@ pub(crate) fn content(node: &NodeContext<'_>) -> String {
     let list =
         |prefix, names: String| if names.is_empty() { names } else { format!("{prefix}{names}\n") };
     let kept = kept::of_member(node.member, node.facts, node.inputs);
+    let defaults = &node.inputs.etcd.defaults;
+    let defaults = if defaults.is_empty() { String::new() } else { format!(" {defaults}") };
     let key_lists = list(KEPT_LIST_PREFIX, kept.keys().map(|key| format!(" {key}")).collect())
+        + &list(DEFAULTS_PREFIX, defaults)
         + &list(
             KEY_LIST_PREFIX,
             node.inputs.etcd.variables().map(|(key, _)| format!(" {key}")).collect(),
@@ -96,7 +99,7 @@ pub(crate) fn content(node: &NodeContext<'_>) -> String {
 }
 
 fn cluster_file_settings(inputs: &NodeInputs) -> impl Iterator<Item = Setting> {
-    inputs.etcd.variables().map(|(key, value)| (key.into(), value.to_owned()))
+    inputs.etcd.variables().map(|(key, value)| (key.into(), value))
 }
 
 /// Settings that quorate once took from the cluster file, and that are no longer in it.
@@ -353,11 +356,12 @@ pub(crate) fn probe_planned(node: &NodeContext<'_>) -> ScriptBuilder {
 /// Defines `other_lines`, which prints the file's comments and the user's own settings.
 fn unmanaged_lines(facts: &Facts, inputs: &NodeInputs) -> ScriptBuilder {
     let pattern = managed_pattern(facts, inputs);
-    let lists = match (pattern == MANAGED_PATTERN, facts.kept_keys.is_empty()) {
-        (true, true) => String::new(),
-        (false, true) => KEY_LIST_PREFIX.to_owned(),
-        (_, false) => format!("({KEY_LIST_PREFIX}|{KEPT_LIST_PREFIX})"),
-    };
+    let lists = [
+        (pattern != MANAGED_PATTERN || !facts.kept_keys.is_empty()).then_some(KEY_LIST_PREFIX),
+        (!facts.kept_keys.is_empty()).then_some(KEPT_LIST_PREFIX),
+        (facts.defaults.is_some() || !inputs.etcd.defaults.is_empty()).then_some(DEFAULTS_PREFIX),
+    ];
+    let lists = lists.into_iter().flatten().join("|^");
     other_lines(&pattern, &lists)
 }
 

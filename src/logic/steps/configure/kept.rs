@@ -2,10 +2,7 @@
 //!
 //! A comment in `/etc/default/etcd` lists them, and their values there are the user's from then on.
 
-use std::{
-    collections::BTreeMap,
-    net::{IpAddr, SocketAddr},
-};
+use std::{collections::BTreeMap, net::SocketAddr};
 
 use itertools::Itertools;
 
@@ -84,10 +81,7 @@ fn of_node(address: Address, facts: &Facts) -> KeptSettings {
     }
 
     // The URLs follow the member to a new address.
-    let host = |address: Address| match address.ip() {
-        IpAddr::V4(ip) => format!("//{ip}:"),
-        IpAddr::V6(ip) => format!("//[{ip}]:"),
-    };
+    let host = |address: Address| format!("//{}:", address.url_host());
     let old = host(env_file::address(facts).unwrap_or(address));
     let new = host(address);
     let value = |key| env_file::value(facts, key).unwrap_or_default().replace(&old, &new);

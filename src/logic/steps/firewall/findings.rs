@@ -45,10 +45,10 @@ struct BlockedRules {
 }
 
 /// The findings that concern all firewalls.
-pub(in crate::logic::steps) fn of_cluster(cluster: &Cluster, surveys: &Surveys) -> Vec<Diagnosis> {
+pub(in crate::logic::steps) fn of_cluster(surveys: &Surveys) -> Vec<Diagnosis> {
     let mut findings = Vec::from_iter(announcement(surveys));
     if surveys.values().next().is_some_and(|node| node.inputs.firewalls.lacks_metrics_port) {
-        let urls = side_ports::metrics_urls(cluster);
+        let urls = side_ports::METRICS_URL;
         findings.push(found(Key::NO_METRICS_PORT, None, values!(urls = urls)));
     }
     findings

@@ -33,7 +33,7 @@ pub fn check_across_nodes(
     found.extend(check_versions(nodes));
     found.extend(check_mirrors(nodes));
     found.extend(check_reboots(cluster, nodes));
-    found.extend(firewall::findings::of_cluster(cluster, nodes));
+    found.extend(firewall::findings::of_cluster(nodes));
     found
 }
 

@@ -57,7 +57,7 @@ fn conflicting_flag<'f>(node: &NodeContext<'_>, flags: &'f [String]) -> Option<&
         version.is_some_and(|version| version.lacks(Feature::RefusesShadowedVariables));
     let is_planned = |flag: &str| {
         let settings = env_file::settings(node.cluster, node.member);
-        node.inputs.etcd.settings.contains_key(flag)
+        node.inputs.etcd.setting(flag).is_some()
             || settings.iter().any(|(variable, _)| flag_name(variable) == flag)
     };
     flags

@@ -1,14 +1,13 @@
 //! Detects a cluster that never compacts its history, so that its database only grows.
 
 use super::measurement::Measurement;
-use crate::logic::{
-    findings::{Diagnosis, Key, found, values},
-    survey::Facts,
+use crate::{
+    cluster::defaults::{COMPACTION_FLAG, COMPACTION_HOURS},
+    logic::{
+        findings::{Diagnosis, Key, found, values},
+        survey::Facts,
+    },
 };
-
-/// The flag and value that new cluster files get, unless Kubernetes compacts for them. A number
-/// means hours in every version, while etcd 3.2 rejects `1h`.
-pub const AUTO_COMPACTION: (&str, &str) = ("auto-compaction-retention", "1");
 
 /// From this revision on, a history that was never compacted is reported. Kubernetes compacts every
 /// five minutes, usually long before that.
@@ -49,7 +48,6 @@ pub fn never_compacted<'a>(
         return None;
     }
 
-    let (flag, value) = AUTO_COMPACTION;
-    let line = format!("{flag} = \"{value}\"");
+    let line = format!("{COMPACTION_FLAG} = \"{COMPACTION_HOURS}\"");
     Some(found(Key::NEVER_COMPACTED, None, values!(revision = revision, line = line)))
 }

@@ -1,16 +1,20 @@
 //! Notices a peer port that accepts the certificates of applications.
 
 use crate::{
-    cluster::{Etcd, etcd::variable, releases::Feature},
+    cluster::{
+        Etcd,
+        defaults::{LOCALHOST, PEER_CN_FLAG, PEER_NAME_FLAG},
+        etcd::variable,
+        releases::Feature,
+    },
     logic::{
         findings::{Diagnosis, Key, found, values},
-        side_ports::{PEER_CN_FLAG, PEER_NAME, PEER_NAME_FLAG},
         survey::Facts,
     },
 };
 
 /// Reports that the members set up by quorate accept any certificate of their CA on the peer port.
-/// `have_name` returns whether all their certificates have [`PEER_NAME`].
+/// `have_name` returns whether all their certificates have [`LOCALHOST`].
 pub fn open<'a>(
     etcd: &Etcd,
     nodes: impl Iterator<Item = &'a Facts>,
@@ -37,7 +41,7 @@ pub fn open<'a>(
     } else {
         Key::PEER_PORT_OPEN_NO_NAME
     };
-    let line = format!("{PEER_NAME_FLAG} = \"{PEER_NAME}\"");
+    let line = format!("{PEER_NAME_FLAG} = \"{LOCALHOST}\"");
     let values = values!(line = line, version = oldest);
     Some(found(key, None, values))
 }

@@ -431,6 +431,12 @@ fn known_cluster(seen: &MemberSeen, overview: &Overview, config: &RunConfig) -> 
         client_listeners: previous.map(|lock| lock.client_listeners.clone()).unwrap_or_default(),
         has_pending_changes: previous.is_some_and(|lock| lock.has_pending_changes),
         accepts_old_ca: previous.is_some_and(|lock| lock.accepts_old_ca),
+        defaults: assessment.defaults.settings.clone(),
+        // The surveys of a setup are older than its timers.
+        has_default_backups: previous.map_or_else(
+            || surveys.values().any(|node| node.inputs.etcd.has_default_backups()),
+            |lock| lock.has_default_backups,
+        ),
         file: Some(FileVersion::with_newest_serial(overview.inputs(config), surveys)),
     }
 }

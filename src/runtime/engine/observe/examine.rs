@@ -12,7 +12,7 @@ use crate::{
     logic::{
         plan::Rules,
         reconcile::{self, KnownCluster, start_over},
-        script::Task,
+        script::{Task, task_name},
         side_ports,
         steps::{NodeContext, NodeFiles, NodeInputs, Operation, SurveyedNode},
         survey::{
@@ -116,6 +116,11 @@ impl Examination<'_> {
         } else {
             SHORT_READ_TIMEOUT
         };
+        let applies_file =
+            self.intent == Intent::Up && inputs.request.operation == Operation::Apply;
+        if facts.data.is_some() && !applies_file {
+            inputs.postpone_default_backups(facts);
+        }
         // Clients are waiting, and the record of the move has all that the planner needs.
         if facts.tls_move.is_some() && facts.process.is_none() {
             return Ok(());
@@ -133,6 +138,7 @@ impl Examination<'_> {
         check_metrics_ports(host, facts, inputs)?;
 
         facts.queries.running = discover::running_etcd(host, self.member, facts, self.vault)?;
+        self.postpone_backups_without_login(facts, inputs);
         if matches!(self.intent, Intent::Up | Intent::Check) {
             facts.queries.gateway_users = gateway_user::find(host, self.files, facts)?;
             service::read(host, facts)?;
@@ -156,6 +162,21 @@ impl Examination<'_> {
         }
         self.query_peer_port(host, facts, timeout);
         self.query_remote_members(host, facts, inputs)
+    }
+
+    /// A default must not block a run, so backups that could not log in to etcd wait for a later one.
+    fn postpone_backups_without_login(&self, facts: &mut Facts, inputs: &mut NodeInputs) {
+        if inputs.etcd.backup.is_none()
+            || reconcile::missing_backup_login(facts, self.files).is_none()
+        {
+            return;
+        }
+        inputs.postpone_default_backups(facts);
+        if inputs.etcd.backup.is_none()
+            && let Some(drift) = facts.queries.drift.found_mut()
+        {
+            drift.retain(|task, _| task.name != task_name::BACKUP_SCHEDULE);
+        }
     }
 
     /// Asks a member that has given no member list on its peer port, which needs no quorum.
@@ -277,16 +298,17 @@ impl Examination<'_> {
         facts.queries.drift =
             probes.as_ref().map(ProbeCache::drift).map_or(Answer::NotAsked, Answer::Found);
 
-        self.compare_certificates(facts);
+        self.compare_certificates(facts, inputs);
         Ok(())
     }
 
-    fn compare_certificates(&self, facts: &mut Facts) {
+    fn compare_certificates(&self, facts: &mut Facts, inputs: &NodeInputs) {
         let Some(vault) = self.vault.filter(|vault| !vault.lacks_certificates()) else { return };
         let now = (unix_ms() + facts.ahead_ms) / 1000;
         facts.queries.tls = Answer::Found(tls::compare(self.files, facts, now));
-        facts.queries.refuses_local_certificates =
-            Answer::Found(restriction::refuses_local_certificates(facts, vault.node_files()));
+        facts.queries.refuses_local_certificates = Answer::Found(
+            restriction::refuses_local_certificates(facts, &inputs.etcd, vault.node_files()),
+        );
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use openssl::x509::X509;
 
 use crate::{
-    cluster::{MemberName, etcd::variable},
+    cluster::{Etcd, MemberName, etcd::variable},
     logic::{steps::NodeFiles, survey::Facts},
     pki::describe,
 };
@@ -60,16 +60,16 @@ impl Restriction {
     }
 }
 
-/// Whether the node's etcd runs with a value that the cluster file no longer has, and that refuses
+/// Whether the node's etcd runs with a value that it should no longer have, and that refuses
 /// one of the local certificates.
 pub(crate) fn refuses_local_certificates(
     facts: &Facts,
+    etcd: &Etcd,
     files: &BTreeMap<MemberName, NodeFiles>,
 ) -> bool {
     RESTRICTIONS.iter().any(|restriction| {
-        let in_file = files.values().find_map(|files| files.etcd.settings.get(restriction.flag));
-        let value =
-            restriction.running_value(facts).filter(|value| in_file.is_none_or(|new| new != value));
+        let planned = etcd.setting(restriction.flag);
+        let value = restriction.running_value(facts).filter(|old| planned.as_deref() != Some(old));
         value.is_some_and(|value| !restriction.refused_members(value, files).is_empty())
     })
 }
@@ -86,7 +86,7 @@ fn etcdctl(files: &NodeFiles) -> &str {
     files.root_user.as_ref().map_or(files.gateway_cert(), |root_user| &root_user.cert)
 }
 
-fn host_names(cert: &X509) -> Vec<String> {
+pub(crate) fn host_names(cert: &X509) -> Vec<String> {
     let names = describe::names(cert);
     names.dns.into_iter().chain(names.ips.iter().map(ToString::to_string)).collect()
 }

@@ -24,6 +24,7 @@ use crate::{
         steps::{
             Assignment, ExistingCluster, NodeContext, Role, SurveyedNode,
             configure::env_file::planned_settings,
+            defaults::ClusterDefaults,
             firewall::FirewallPlan,
             install::peer_copy::{MissingItem, PeerCopy},
             setup_tasks,
@@ -53,6 +54,8 @@ pub struct RunProgress {
     /// The existing cluster, once all nodes were surveyed.
     pub existing: Option<Arc<ExistingCluster>>,
     pub firewalls: Arc<FirewallPlan>,
+    /// `None` until all nodes were surveyed.
+    pub defaults: Option<Arc<ClusterDefaults>>,
     /// How long workers pause before a survey, while the run waits for members.
     pub survey_delay: Duration,
     /// The nodes that were unreachable when the last survey began.
@@ -270,11 +273,15 @@ impl RunProgress {
     }
 
     /// Gives each node the inputs that follow from the surveys of all nodes.
-    pub fn share_assessment(&mut self, Assessment { existing, firewalls, .. }: &Assessment) {
-        for surveyed in self.nodes.values_mut().filter_map(|progress| progress.surveyed.as_mut()) {
+    pub fn share_assessment(&mut self, assessment: &Assessment) {
+        let Assessment { existing, firewalls, defaults, .. } = assessment;
+        for (name, progress) in &mut self.nodes {
+            let Some(surveyed) = &mut progress.surveyed else { continue };
             surveyed.inputs.existing.clone_from(existing);
             surveyed.inputs.firewalls = Arc::clone(firewalls);
+            defaults.apply(name, surveyed);
         }
+        self.defaults = Some(Arc::clone(defaults));
         self.existing.clone_from(existing);
         self.firewalls = Arc::clone(firewalls);
     }
@@ -374,6 +381,9 @@ impl RunProgress {
                 surveyed.inputs.peer_copies.clone_from(&progress.peer_copies.accepted);
                 surveyed.inputs.existing.clone_from(&self.existing);
                 surveyed.inputs.firewalls = Arc::clone(&self.firewalls);
+                if let Some(defaults) = &self.defaults {
+                    defaults.apply(node, &mut surveyed);
+                }
                 progress.surveyed = Some(*surveyed);
                 progress.tasks.stage = TaskStage::Unplanned;
                 Vec::new()

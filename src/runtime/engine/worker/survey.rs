@@ -10,7 +10,7 @@ use crate::{
     logic::{
         record::{Detail, Entry},
         script::Script,
-        steps::{self, NodeContext, NodeFiles, SurveyedNode},
+        steps::{self, NodeContext, SurveyedNode},
         survey::{Answer, Facts, ParseFactsError, readiness::Readiness},
     },
     runtime::{
@@ -44,9 +44,8 @@ impl Worker {
             }
         }
 
-        let files = NodeFiles::for_member(self.config.vault.spec(), &self.member.name);
         let mut surveyed = match surveyed {
-            Ok(surveyed) => surveyed.for_files(&files),
+            Ok(surveyed) => surveyed,
             Err(error) => return Ok(connection_lost(format!("the survey {error}"))),
         };
         surveyed.inputs.request = Arc::clone(&self.config.request);
@@ -79,8 +78,15 @@ impl Worker {
         first: Option<&Script>,
     ) -> Result<(Option<ScriptOutput>, Result<SurveyedNode, ParseFactsError>), HostError> {
         let host = self.host.as_mut().ok_or_else(not_connected)?;
-        let etcd = self.config.vault.etcd();
-        observe::survey_after(first, host.as_mut(), &self.config.cluster, &self.member, etcd)
+        let files = self.config.vault.files_for(&self.member.name).ok_or_else(not_connected)?;
+        let (output, surveyed) = observe::survey_after(
+            first,
+            host.as_mut(),
+            &self.config.cluster,
+            &self.member,
+            &files.etcd,
+        )?;
+        Ok((output, surveyed.map(|surveyed| surveyed.for_files(files))))
     }
 
     fn examine(

@@ -46,12 +46,13 @@ pub(crate) fn describe_saving(answers: &Answers) -> String {
 /// All answers, or the first validation error.
 fn new_cluster(answers: &Answers) -> Result<NewCluster, String> {
     let cluster = etcd::cluster(answers)?;
-    let etcd = etcd::section(answers, &cluster)?;
+    let etcd = answers.etcd.etcd()?;
     let source = certificates::source(answers)?;
     let firewall = clients::policy(answers)?;
 
     let state = &answers.etcd;
     Ok(NewCluster {
+        has_members: etcd::has_members(answers),
         cluster,
         etcd,
         used_for: purpose::current(state),

@@ -5,11 +5,10 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    cluster::{MemberName, etcd::variable},
+    cluster::{MemberName, defaults::LOCALHOST, etcd::variable},
     event::words::list,
     logic::{
         findings::{Diagnosis, Key, found, values},
-        side_ports::PEER_NAME,
         steps::{OperationKind, SurveyedNode, configure::env_file},
         survey::{Answer, Facts, inspect::PEER_CERT},
     },
@@ -23,16 +22,22 @@ type Surveys = BTreeMap<MemberName, SurveyedNode>;
 
 pub(super) fn finding(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
     RESTRICTIONS.iter().find_map(|restriction| {
-        in_file(config, restriction)
+        planned(config, restriction, surveys)
             .or_else(|| on_nodes(config, restriction, surveys))
             .or_else(|| outside_file(config, restriction, surveys))
             .or_else(|| on_running_members(config, restriction, surveys))
     })
 }
 
-fn value_in_file<'a>(config: &'a RunConfig, restriction: &Restriction) -> Option<&'a str> {
-    let value = config.vault.etcd().settings.get(restriction.flag);
-    value.map(String::as_str).filter(|value| !value.is_empty())
+/// The value that the members get: from the cluster file, or from the defaults that the nodes have.
+fn planned_value(
+    config: &RunConfig,
+    restriction: &Restriction,
+    surveys: &Surveys,
+) -> Option<String> {
+    let in_file = config.vault.etcd().settings.get(restriction.flag).cloned();
+    let default = || surveys.values().find_map(|node| node.inputs.etcd.setting(restriction.flag));
+    in_file.or_else(default).filter(|value| !value.is_empty())
 }
 
 /// One line for each local certificate that `value` refuses. `None` if it refuses none.
@@ -46,11 +51,16 @@ fn local_evidence(
     (!refused.is_empty()).then(|| lines.collect())
 }
 
-fn in_file(config: &RunConfig, restriction: &Restriction) -> Option<Diagnosis> {
-    let value = value_in_file(config, restriction)?;
-    let evidence = local_evidence(config, restriction, value)?;
+fn planned(config: &RunConfig, restriction: &Restriction, surveys: &Surveys) -> Option<Diagnosis> {
+    let value = planned_value(config, restriction, surveys)?;
+    let evidence = local_evidence(config, restriction, &value)?;
     let values = values!(flag = restriction.flag, value = value);
-    Some(found(Key::CERTIFICATE_NOT_ALLOWED, None, values).with_evidence(evidence))
+    let key = if config.vault.etcd().settings.contains_key(restriction.flag) {
+        Key::CERTIFICATE_NOT_ALLOWED
+    } else {
+        Key::CERTIFICATE_NOT_ALLOWED_DEFAULT
+    };
+    Some(found(key, None, values).with_evidence(evidence))
 }
 
 /// Members restart one at a time, so the first one with a new restriction must also accept the
@@ -59,7 +69,7 @@ fn on_nodes(config: &RunConfig, restriction: &Restriction, surveys: &Surveys) ->
     if !restriction.is_for_peers() || stops_all(config) {
         return None;
     }
-    let value = value_in_file(config, restriction)?;
+    let value = &*planned_value(config, restriction, surveys)?;
 
     let running = surveys.iter().filter(|(_, node)| node.facts.process.is_some());
     // A member that already runs with the restriction needs its new certificate to get back in.
@@ -84,7 +94,7 @@ fn outside_file(
     restriction: &Restriction,
     surveys: &Surveys,
 ) -> Option<Diagnosis> {
-    if value_in_file(config, restriction).is_some() {
+    if planned_value(config, restriction, surveys).is_some() {
         return None;
     }
     let variable = variable(restriction.flag);
@@ -146,7 +156,7 @@ fn stops_all(config: &RunConfig) -> bool {
 
 /// Whether every member's certificate on this computer has the name that closes the peer port.
 pub(in crate::runtime::engine::evaluate) fn all_have_peer_name(config: &RunConfig) -> bool {
-    PEER_HOST_NAME.refused_members(PEER_NAME, config.vault.node_files()).is_empty()
+    PEER_HOST_NAME.refused_members(LOCALHOST, config.vault.node_files()).is_empty()
 }
 
 #[cfg(test)]
@@ -155,7 +165,8 @@ mod tests {
 
     use super::*;
     use crate::{
-        logic::{side_ports::PEER_NAME_FLAG, survey::process::Process},
+        cluster::defaults::PEER_NAME_FLAG,
+        logic::survey::process::Process,
         pki::{Authority, Subject},
         runtime::engine::{Vault, tests::fake_host::config},
     };
@@ -166,18 +177,18 @@ mod tests {
         let mut config = config(dir.path());
         let mut spec = config.vault.spec().clone();
         Arc::make_mut(&mut spec.etcd).settings =
-            [(PEER_NAME_FLAG.to_owned(), PEER_NAME.to_owned())].into();
+            [(PEER_NAME_FLAG.to_owned(), LOCALHOST.to_owned())].into();
         config.vault = Arc::new(Vault::open(&spec).unwrap());
         assert!(finding(&config, &Surveys::new()).is_none() && all_have_peer_name(&config));
 
         for (name, is_in_force, is_refused) in
-            [("db.test", false, true), ("db.test", true, false), (PEER_NAME, false, false)]
+            [("db.test", false, true), ("db.test", true, false), (LOCALHOST, false, false)]
         {
             let common_name = "n1".to_owned();
             let dns = vec![name.to_owned()];
             let subject = Subject { common_name, dns, ..Subject::default() };
             let pair = Authority::new("CA", 0, 1).unwrap().issue(&subject, 0, 1).unwrap();
-            let setting = is_in_force.then(|| (variable(PEER_NAME_FLAG), PEER_NAME.to_owned()));
+            let setting = is_in_force.then(|| (variable(PEER_NAME_FLAG), LOCALHOST.to_owned()));
             let process = Process { settings: setting.into_iter().collect(), ..Process::default() };
             let mut facts = Facts { process: Some(process), ..Facts::default() };
             facts.queries.inspection.pem.insert(PEER_CERT.0.to_owned(), pair.cert_pem);

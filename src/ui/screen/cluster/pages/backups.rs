@@ -138,10 +138,11 @@ impl Form<Live> for Backups {
             "saves a verified snapshot on this computer",
         );
         if cx.capabilities.edit {
-            let schedule = match cx.backup_policy() {
-                Some(policy) => format!("{}, keeps {}", policy.schedule, policy.keep),
-                None => "none yet".to_owned(),
-            };
+            let schedule =
+                match cx.inputs.spec.as_ref().and_then(|spec| spec.etcd.expected_backup()) {
+                    Some(policy) => format!("{}, keeps {}", policy.schedule, policy.keep),
+                    None => "none yet".to_owned(),
+                };
             controls = controls.entry(Control::Schedule, "Schedule", schedule);
         }
         for entry in entries(cx, live) {

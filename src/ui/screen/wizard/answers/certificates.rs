@@ -179,22 +179,6 @@ pub(crate) fn uncertified_address(answers: &Answers) -> Option<Address> {
     verdicts.iter().any(fits).then_some(address)
 }
 
-/// Whether every member's certificate has `localhost` and 127.0.0.1, as generated ones do.
-pub fn have_loopback_names(answers: &Answers) -> bool {
-    if let Some(offer) = answers.certificates.on_nodes.accepted() {
-        return offer.pairs.iter().all(|pair| pair.verdict(Check::Loopback) == Some(Verdict::Ok));
-    }
-
-    let has_them = |column: &Column| {
-        column.cell(Check::Loopback).is_some_and(|cell| cell.verdict == Verdict::Ok)
-    };
-    match &answers.certificates.folder {
-        Folder::Unset => true,
-        Folder::Read(_, contents) => contents.columns.iter().all(has_them),
-        Folder::Reading(_) | Folder::Failed(..) => false,
-    }
-}
-
 /// Whether the user has chosen existing certificates, and not a new CA.
 pub(crate) fn are_own(answers: &Answers) -> bool {
     source(answers) != Ok(Source::Generated)

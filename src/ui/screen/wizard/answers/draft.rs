@@ -164,12 +164,10 @@ mod tests {
     };
 
     #[test]
-    fn an_older_draft_keeps_its_version_and_compaction() {
-        for (choice, version, compacts) in [
-            ("kubernetes", Some("3.6.17"), false),
-            ("lab", None, true),
-            ("3.5.36", Some("3.5.36"), true),
-        ] {
+    fn an_older_draft_keeps_its_version() {
+        for (choice, version) in
+            [("kubernetes", Some("3.6.17")), ("lab", None), ("3.5.36", Some("3.5.36"))]
+        {
             let draft = Draft {
                 etcd: [("purpose".to_owned(), choice.to_owned())].into(),
                 ..Draft::default()
@@ -178,7 +176,6 @@ mod tests {
             draft.restore(&mut restored.cx, &mut restored.answers);
             let etcd = restored.answers.etcd.etcd().unwrap();
             assert_eq!(etcd.version.map(|version| version.to_string()).as_deref(), version);
-            assert_eq!(etcd.settings.contains_key("auto-compaction-retention"), compacts);
         }
     }
 

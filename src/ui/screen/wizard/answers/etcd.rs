@@ -8,7 +8,9 @@ mod stored;
 pub mod version;
 
 pub use self::{
-    machines::{Machine, SurveyState, SurveySummary, machines, package_version, warnings},
+    machines::{
+        Machine, SurveyState, SurveySummary, has_members, machines, package_version, warnings,
+    },
     purpose::Purpose,
     setting::Setting,
 };
@@ -16,12 +18,13 @@ use super::certificates;
 use crate::{
     app::new_cluster::Source,
     cluster::{
-        self, Cluster, Identity, Member,
-        backup::BackupPolicy,
-        file::DATA_DIR,
-        releases::{self, Feature},
+        self, Cluster, Identity, Member, backup::BackupPolicy, etcd::BackupOrigin, file::DATA_DIR,
+        releases,
     },
-    logic::{side_ports, spec::Application, steps::verify::history::AUTO_COMPACTION},
+    logic::{
+        side_ports::{METRICS_FLAG, METRICS_URL},
+        spec::Application,
+    },
     ui::screen::{
         frame::{Destination, PageId},
         kit::Field,
@@ -105,18 +108,21 @@ impl State {
         self.update_defaults();
     }
 
-    /// The etcd version, its source and the backup schedule. A source folder stays as typed.
+    /// What the cluster file says about etcd and its backups, which leaves out all defaults. A source
+    /// folder stays as typed.
     ///
     /// # Errors
     /// Returns the first validation error, as a message for the user.
     pub fn etcd(&self) -> Result<cluster::Etcd, String> {
         let backup = setting::parse_backups(self.text(Setting::Backups))?;
-        let mut etcd = cluster::Etcd { backup, ..version::etcd(self)? };
+        let mut etcd = version::etcd(self)?;
         if purpose::is_lab(self) {
-            etcd.settings.clear();
-        } else if purpose::compacting_application(self).is_none() {
-            let (flag, value) = AUTO_COMPACTION;
-            etcd.settings.insert(flag.to_owned(), value.to_owned());
+            etcd.follow_handout();
+        } else {
+            etcd.settings.insert(METRICS_FLAG.to_owned(), METRICS_URL.to_owned());
+        }
+        if backup != etcd.backup {
+            (etcd.backup, etcd.backup_origin) = (backup, BackupOrigin::File);
         }
         Ok(etcd)
     }
@@ -186,30 +192,6 @@ pub fn cluster(answers: &Answers) -> Result<Cluster, String> {
         data_dir,
         members: members.collect(),
     })
-}
-
-/// The `[etcd]` section of the new cluster file. It restricts the peer port to certificates for
-/// `localhost` only if that cannot lock out a member: every etcd must support the flag, and every
-/// member's certificate must have that name.
-///
-/// # Errors
-/// See [`State::etcd`].
-pub fn section(answers: &Answers, cluster: &Cluster) -> Result<cluster::Etcd, String> {
-    let mut etcd = answers.etcd.etcd()?;
-    if purpose::is_lab(&answers.etcd) {
-        return Ok(etcd);
-    }
-
-    let has_flag = match etcd.version {
-        Some(version) => version.has(Feature::PeerAllowedHostname),
-        None => machines::all_surveyed(answers, side_ports::package_can_close_peer_port),
-    };
-    side_ports::add_defaults(
-        &mut etcd,
-        cluster,
-        has_flag && certificates::have_loopback_names(answers),
-    );
-    Ok(etcd)
 }
 
 /// The cluster's name, or "a cluster" if it has none yet.

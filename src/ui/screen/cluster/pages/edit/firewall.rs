@@ -15,7 +15,7 @@ use crate::{
         url::Url,
     },
     logic::{
-        side_ports::{METRICS_FLAG, METRICS_PORT, metrics_port, metrics_urls},
+        side_ports::{METRICS_FLAG, METRICS_PORT, METRICS_URL, metrics_port},
         spec::Spec,
     },
     ui::screen::{cluster::Live, frame::addresses},
@@ -92,7 +92,7 @@ fn urls_with_metrics_port(spec: &Spec) -> Result<String, String> {
             None => urls.push(text.to_owned()),
         }
     }
-    urls.push(metrics_urls(&spec.cluster));
+    urls.push(METRICS_URL.to_owned());
     Ok(urls.join(","))
 }
 

@@ -82,7 +82,7 @@ pub(super) fn help(kind: EditKind, cx: &Context, live: &Live, file: &ClusterFile
 }
 
 fn setting_help(file: &ClusterFile) -> String {
-    let help = "Any flag of etcd, such as snapshot-count. An empty value restores etcd's default.";
+    let help = "Any flag of etcd, such as snapshot-count. An empty value restores the default.";
     let settings = &file.spec.etcd.settings;
     if settings.is_empty() {
         return help.to_owned();

@@ -83,11 +83,10 @@ pub(super) fn package_obstacle(answers: &Answers) -> Option<String> {
     Some(format!("{reason}, etcd has to be an upstream release."))
 }
 
-/// Whether every machine was surveyed, and passes the `test`.
-pub(super) fn all_surveyed(answers: &Answers, test: fn(&Facts) -> bool) -> bool {
-    let passes = |address| answers.nodes.logins.get(address).and_then(facts).is_some_and(test);
-    let members = answers.nodes.members().unwrap_or_default();
-    members.iter().all(|(_, address)| passes(address))
+/// Whether a machine has a member of some cluster, and not only the etcd that its package starts.
+pub fn has_members(answers: &Answers) -> bool {
+    let mut all = answers.nodes.logins.values().filter_map(facts);
+    all.any(|facts| facts.is_foreign() || (facts.has_settings() && facts.owner().is_some()))
 }
 
 fn facts(login: &LoginResult) -> Option<&Facts> {

@@ -1,8 +1,8 @@
 //! What the cluster is for: an application, or the lab. That determines the proposed etcd version,
-//! token and backups, and whether etcd or the application compacts the history.
+//! token and backups.
 
 use super::State;
-use crate::logic::{connect::profile::Profile, spec::Application};
+use crate::logic::spec::Application;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
@@ -37,11 +37,6 @@ pub fn current(state: &State) -> Option<Application> {
         Purpose::Application(application) => Some(application),
         Purpose::Lab | Purpose::Other => None,
     }
-}
-
-/// The chosen application, if it compacts etcd's history by itself.
-pub(crate) fn compacting_application(state: &State) -> Option<Application> {
-    current(state).filter(|application| Profile::of(*application).compacts_history)
 }
 
 pub(crate) fn is_for_kubeadm(state: &State) -> bool {

@@ -2,7 +2,7 @@
 
 use super::{Setting, State, machines};
 use crate::{
-    cluster::{self, Etcd, EtcdVersion, etcd::Source, kubeadm, url_login},
+    cluster::{self, Etcd, EtcdVersion, etcd::Source, url_login},
     ui::screen::{
         frame::{Context, PageId},
         wizard::Answers,
@@ -35,8 +35,8 @@ pub(crate) fn source(state: &State) -> Result<Source, String> {
 pub(super) fn etcd(state: &State) -> Result<Etcd, String> {
     // A source typed earlier does not apply to the distribution's package.
     Ok(match release(state)? {
-        Some(version) => Etcd { source: source(state)?, ..kubeadm::etcd(version) },
-        None => Etcd::default(),
+        Some(version) => Etcd { version: Some(version), source: source(state)?, ..Etcd::safe() },
+        None => Etcd::safe(),
     })
 }
 

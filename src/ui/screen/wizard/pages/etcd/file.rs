@@ -30,7 +30,7 @@ pub(crate) fn draw(cx: &Context, answers: &Answers, theme: &Theme, mut writer: R
 
 fn to_toml(answers: &Answers) -> Result<String, String> {
     let cluster = etcd::cluster(answers)?;
-    let settings = etcd::section(answers, &cluster)?;
+    let settings = answers.etcd.etcd()?;
     let used_for = etcd::purpose::current(&answers.etcd);
     let is_lab = etcd::purpose::is_lab(&answers.etcd);
     let firewall = clients::policy(answers).ok().flatten();

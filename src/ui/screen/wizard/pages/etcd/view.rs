@@ -67,11 +67,7 @@ fn setting_lines(
     }
 
     let (version, origin) = describe_version(answers);
-    let history = match purpose::compacting_application(state) {
-        Some(application) => format!("compacted by {application}"),
-        None if purpose::is_lab(state) => "never compacted".to_owned(),
-        None => "kept for one hour".to_owned(),
-    };
+    let history = if purpose::is_lab(state) { "never compacted" } else { "kept for one hour" };
     let backups = match state.text(Setting::Backups) {
         _ if state.etcd().is_ok_and(|etcd| etcd.backup.is_none()) => row("backups", "none", ""),
         schedule => row("backups", schedule, ", on each machine"),
@@ -79,7 +75,7 @@ fn setting_lines(
     lines.extend([
         row("etcd", &version, &origin),
         row("data", state.data_dir(), ""),
-        row("history", &history, ""),
+        row("history", history, ""),
         backups,
     ]);
     lines
@@ -172,7 +168,7 @@ fn explain(purpose: Purpose) -> Vec<String> {
     };
 
     let mut paragraphs = vec![if Profile::of(app).compacts_history {
-        format!("{app} compacts the history by itself, so etcd does not have to.")
+        format!("{app} compacts the history by itself. In case that stops, etcd does it too.")
     } else {
         let writes = Profile::of(app).writes;
         format!("{app} writes {writes}, and never compacts the history. {HOURLY}")
