@@ -86,7 +86,7 @@ enum Command {
     Restore(restore::RestoreArgs),
     /// Free unused space in the database, one member at a time
     Defrag(up::DefragArgs),
-    /// End the cluster: stop etcd, delete its TLS keys, and move its data aside
+    /// Stop etcd, delete its TLS keys, and move its data aside
     Reset(reset::ResetArgs),
     /// Open a shell on a node
     ///
