@@ -118,7 +118,8 @@ impl Examination<'_> {
         };
         let applies_file =
             self.intent == Intent::Up && inputs.request.operation == Operation::Apply;
-        if facts.data.is_some() && !applies_file {
+        // A member that records any defaults was set up with the backups too.
+        if facts.data.is_some() && facts.defaults.is_none() && !applies_file {
             inputs.postpone_default_backups(facts);
         }
         // Clients are waiting, and the record of the move has all that the planner needs.

@@ -9,7 +9,7 @@ use crate::{
     event::words::list,
     logic::{
         findings::{Diagnosis, Key, found, values},
-        steps::{OperationKind, SurveyedNode, configure::env_file},
+        steps::{NodeFiles, OperationKind, SurveyedNode, configure::env_file},
         survey::{Answer, Facts, inspect::PEER_CERT},
     },
     runtime::engine::{
@@ -40,20 +40,20 @@ fn planned_value(
     in_file.or_else(default).filter(|value| !value.is_empty())
 }
 
-/// One line for each local certificate that `value` refuses. `None` if it refuses none.
+/// One line for each of these certificates that `value` refuses. `None` if it refuses none.
 fn local_evidence(
-    config: &RunConfig,
+    files: &BTreeMap<MemberName, NodeFiles>,
     restriction: &Restriction,
     value: &str,
 ) -> Option<Vec<String>> {
-    let refused = restriction.refused_members(value, config.vault.node_files());
+    let refused = restriction.refused_members(value, files);
     let lines = refused.iter().map(|(member, names)| format!("{member}'s certificate has {names}"));
     (!refused.is_empty()).then(|| lines.collect())
 }
 
 fn planned(config: &RunConfig, restriction: &Restriction, surveys: &Surveys) -> Option<Diagnosis> {
     let value = planned_value(config, restriction, surveys)?;
-    let evidence = local_evidence(config, restriction, &value)?;
+    let evidence = local_evidence(config.vault.node_files(), restriction, &value)?;
     let values = values!(flag = restriction.flag, value = value);
     let key = if config.vault.etcd().settings.contains_key(restriction.flag) {
         Key::CERTIFICATE_NOT_ALLOWED
@@ -117,7 +117,7 @@ fn outside_file(
     }
 
     let value = first_value?;
-    let evidence = local_evidence(config, restriction, value)?;
+    let evidence = local_evidence(config.vault.node_files(), restriction, value)?;
     let values = values!(
         flag = restriction.flag,
         value = value,
@@ -144,7 +144,10 @@ fn on_running_members(
     let mut refusing =
         serving().filter(|facts| facts.queries.refuses_local_certificates == Answer::Found(true));
     let value = refusing.find_map(|facts| restriction.running_value(facts))?;
-    let evidence = local_evidence(config, restriction, value)?;
+    // A machine that is yet to join has a certificate that no member uses.
+    let mut installed = config.vault.node_files().clone();
+    installed.retain(|name, _| surveys.get(name).is_none_or(|node| node.facts.tls().is_some()));
+    let evidence = local_evidence(&installed, restriction, value)?;
     let values = values!(flag = restriction.flag, value = value);
     Some(found(Key::CERTIFICATE_NOT_ALLOWED_IN_FORCE, None, values).with_evidence(evidence))
 }
