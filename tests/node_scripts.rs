@@ -13,7 +13,8 @@ use std::{
 
 use quorate::{
     cluster::{
-        Cluster, ClusterId, Digest, Etcd, EtcdVersion, MemberId, Release, etcd::Source, file,
+        Cluster, ClusterId, Digest, Etcd, EtcdVersion, MemberId, Release, defaults::Defaults,
+        etcd::Source, file,
     },
     event::Step,
     logic::{
@@ -171,6 +172,8 @@ fn configurations() -> [Arc<Etcd>; 3] {
     policy.after = quorate::cluster::backup::AfterCommand::new("cp -t /mnt");
     full.backup = Some(policy);
     full.settings.insert("snapshot-count".to_owned(), "10000".to_owned());
+    full.settings.insert("discovery-password".to_owned(), "secret".to_owned());
+    full.defaults = Defaults::parse("compaction=1 corruption-check=gate peer-names=localhost");
     (uploaded.version, uploaded.source) = (Some(RELEASE), Source::Folder("releases".into()));
     [Etcd::default(), full, uploaded].map(Arc::new)
 }
@@ -367,7 +370,9 @@ fn add_exports(scripts: &mut Scripts, node: &NodeContext<'_>, surveyed: &Surveye
     scripts.add("exported", [Script::new(&text)]);
 
     let manifest = puppet::manifest(node.cluster, &[*node], Basis::Surveyed);
-    for key in ["preflight", "service status", "joined"] {
+    let has_secret = node.files.etcd.settings.contains_key("discovery-password");
+    let secret = has_secret.then_some("secret discovery-password");
+    for key in ["preflight", "service status", "joined"].into_iter().chain(secret) {
         let (_, rest) = manifest.split_once(&format!("    '{key}' => @")).unwrap();
         let lines = rest.lines().skip(1).map(|line| line.strip_prefix("      ").unwrap_or(line));
         let lines = lines.take_while(|line| !line.starts_with('|'));

@@ -30,6 +30,7 @@ back_up() {
 
 # Keeps writing, deleting and compacting, in a unit of its own.
 start_churn() {
+  # shellcheck disable=SC2016 # The unit's shell expands it.
   systemd-run -q -u churn -E ETCDCTL_API=3 sh -lc 'while :; do
     for n in 1 2 3 4; do etcdctl put "churn/$n" "$(date +%N)"; done
     etcdctl compact "$(etcdctl del churn/1 -w fields | sed -n "s/^\"Revision\" : //p")"

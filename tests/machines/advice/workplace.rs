@@ -16,7 +16,7 @@ use crate::{
     shared::commands::root,
     support::{
         fixture::Stage,
-        lab::Lab,
+        lab::{self, Lab},
         releases::{self, releases},
         run::RunOutput,
         scenario::Scenario,
@@ -43,6 +43,10 @@ impl<'a> Workplace<'a> {
         }
         .copy_with_certificates();
         folder.edit("name = \"practice\"", "name = \"icc-etcd\"");
+        // The baseline does not know this schedule, and makes no backups without a table.
+        if program != lab::program() {
+            folder.edit("[backup]\nschedule = \"none\"\n", "");
+        }
         folder.save();
         let lock = folder.path("cluster.lock");
         if let Ok(text) = fs::read_to_string(&lock) {

@@ -126,4 +126,20 @@ mod tests {
             assert_eq!(String::from_utf8_lossy(&output.stderr), "", "{members}");
         }
     }
+
+    #[test]
+    fn only_a_hash_that_is_denied_is_not_requested_again() {
+        for (error, requests) in [("permission denied", 1), ("revision has been compacted", 40)] {
+            let script = Script::builder().var("members", "9,-1,7 9,-1,7").var("error", error);
+            let failing = r#"own_ctl() {
+                [ "$2" != hashkv ] || { echo request >&3; echo "Error: $error" >&2; return 1; }
+                other_ctl https://n1:2379 "$@"
+              }"#;
+            let script = script.include(ETCDCTL).line(failing).include(COMPARE);
+            let script = String::from(script.line("compare_data 3>&1"));
+            let output = node_shell().args(["-uc", &script]).output().unwrap();
+            let expected = "request\n".repeat(requests) + "unknown\n";
+            assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{error}");
+        }
+    }
 }

@@ -15,10 +15,14 @@ find_url() {
 }
 
 # print_hash LABEL REVISION COMMAND…: prints the label, the range of revisions, and their hash.
+# It prints "denied" if etcd's authentication refuses, which no further attempt would change.
 print_hash() {
   label=$1 requested=$2
   shift 2
-  answer=$("$@" endpoint hashkv --rev "$requested" --command-timeout "${hash_timeout}s" -w json 2>/dev/null) || return 0
+  answer=$("$@" endpoint hashkv --rev "$requested" --command-timeout "${hash_timeout}s" -w json 2>&1) || {
+    case $answer in *'permission denied'* | *'authentication failed'* | *'user name is empty'*) echo denied ;; esac
+    return 0
+  }
   [ "$requested" != 0 ] || requested=$(json_number revision "$answer") || return 0
   echo "$label $(json_number compact_revision "$answer")..$requested $(json_number hash "$answer")"
 }
@@ -78,6 +82,7 @@ compare_data() (
       for other in $urls; do print_hash "$other" "$revision" other_ctl "$other" & done
       wait
     } | sort)
+    case $hashes in *denied*) break ;; esac
 
     is_idle=0
     [ "$hashes" != "$earlier_hashes" ] || is_idle=1
