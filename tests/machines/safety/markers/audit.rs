@@ -8,7 +8,7 @@ use std::{
 
 use tempfile::TempDir;
 
-use super::{MARKER, SETTING_SECRET};
+use super::{AFTER_PASSWORD, MARKER, SETTING_SECRET};
 use crate::{
     shared::session::Session,
     support::{
@@ -132,8 +132,13 @@ impl<'a> Audit<'a> {
         assert!(read(&self.home().join("arguments")).contains(r#"["curl""#));
         let exempt = FILES_WITH_PASSWORD.map(|name| self.home().join(name));
         let is_searched = |path: &&PathBuf| !exempt.contains(path) && !path.ends_with("store.p12");
+        // `import` gives the user's own command back. Without it, the next `up` would end the copies.
+        let imported = self.home().join("imported/cluster.toml");
+        assert_eq!(read(&imported).matches(AFTER_PASSWORD).count(), 1);
         for path in others.iter().filter(is_searched) {
-            assert_lacks(&path.to_string_lossy(), &read(path), &secrets);
+            let text = read(path);
+            let text = if *path == imported { text.replace(AFTER_PASSWORD, "") } else { text };
+            assert_lacks(&path.to_string_lossy(), &text, &secrets);
         }
         self.search_nodes(&secrets);
     }
