@@ -41,8 +41,9 @@ type StagedFile = (String, ScriptBuilder);
 pub(super) fn staged_files(assignment: &Assignment, node: &NodeContext<'_>) -> Vec<StagedFile> {
     let takes_over = assignment.kind.takes_over();
     let settings = if takes_over { takeover::settings } else { env_file::write_script };
-    let mut files =
-        vec![stage(layout::ENV_FILE, |new| settings(node, new).line(format!("chmod 0644 {new}")))];
+    let mode = env_file::mode(node);
+    let write = |new: &str| settings(node, new).line(format!("chmod {mode} {new}"));
+    let mut files = vec![stage(layout::ENV_FILE, write)];
     if !assignment.kind.stages_files() {
         return files;
     }

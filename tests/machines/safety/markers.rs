@@ -111,10 +111,11 @@ fn change_secrets(audit: &mut Audit<'_>) {
     audit.run("up lab.toml --json --yes", 0);
     export_last_run(audit, "change");
 
-    audit.lab.run_on(
-        N2,
-        &format!("sed -i 's/{SETTING_SECRET}-2/{SETTING_SECRET}-3/' /etc/default/etcd\n"),
-    );
+    audit.lab.run_on_all("[ \"$(stat -c %a /etc/default/etcd)\" = 600 ]\n");
+
+    // Once someone has opened the file to all users, `status` reads the secret too.
+    let edit = format!("sed -i 's/{SETTING_SECRET}-2/{SETTING_SECRET}-3/' /etc/default/etcd");
+    audit.lab.run_on(N2, &format!("{edit}; chmod 644 /etc/default/etcd\n"));
     for command in ["status lab.toml -v", "status lab.toml --json", "check lab.toml --plain -v"] {
         let session = audit.quorate(command);
         assert!(audit.finish_session(session).1.contains("discovery-p"), "{command}");

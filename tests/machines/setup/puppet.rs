@@ -112,4 +112,5 @@ pub(crate) fn the_manifest_reads_a_mirrors_login_from_the_node(lab: &Lab) {
     assert!(apply(lab, NODE, CHANGED | FAILED).contains(&format!("USER:PASSWORD to {LOGIN_FILE}")));
     lab.run_on_all(&format!("echo jo:sesame >{LOGIN_FILE}\n"));
     assert_sets_up_the_planned_cluster(lab, &file);
+    lab.run_on_all("[ \"$(stat -c %a /etc/default/etcd)\" = 600 ]\n");
 }

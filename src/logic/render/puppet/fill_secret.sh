@@ -6,5 +6,5 @@ while IFS= read -r line; do
   [ "$line" != "$placeholder" ] || line="${line%%=*}=\"$value\""
   printf '%s\n' "$line"
 done <"$settings" >"$temp"
-chmod 0644 "$temp"
+chmod 0600 "$temp"
 put_in_place "$temp" "$settings"

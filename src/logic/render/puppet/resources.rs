@@ -45,7 +45,8 @@ pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
     // The settings come first: the package brings a file of its own, which would never be replaced.
     let etcd = Arc::new(secret_settings::with_placeholders(&node.inputs.etcd));
     let inputs = &NodeInputs { etcd, ..node.inputs.clone() };
-    resources.push(file(layout::ENV_FILE, &env_file::content(&NodeContext { inputs, ..*node })));
+    let settings = file(layout::ENV_FILE, &env_file::content(&NodeContext { inputs, ..*node }));
+    resources.push(settings.with("mode", env_file::mode(node)));
     resources.extend(secret_settings::flags(&node.files.etcd).map(fill_secret));
     resources.extend(match node.release() {
         Some(version) => release(node, version),

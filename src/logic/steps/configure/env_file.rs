@@ -9,7 +9,7 @@ use itertools::Itertools;
 
 use super::{client_address, kept};
 use crate::{
-    cluster::{Address, Cluster, Member, MemberName},
+    cluster::{Address, Cluster, Member, MemberName, secret_setting::is_secret},
     event::observation::KnownMember,
     logic::{
         script::{
@@ -370,6 +370,18 @@ fn other_lines(managed: &str, key_list: &str) -> ScriptBuilder {
     variables.var("joined_comment", JOINED_COMMENT).include(include_str!("env_file/other_lines.sh"))
 }
 
+/// The file's mode. `status` compares the settings without root, so only a secret closes the file.
+pub(crate) fn mode(node: &NodeContext<'_>) -> &'static str {
+    let running = node.facts.process.iter().flat_map(|process| &process.settings);
+    let written = node.facts.settings_lines.iter().filter_map(|line| line.split_once('='));
+    let mut wanted = node.files.etcd.settings.iter();
+    // The node's own settings count, because the file keeps the lines that the user has added.
+    let mut present = running.map(|(name, value)| (name.as_str(), value.as_str())).chain(written);
+    let has_secret = wanted.any(|(flag, value)| is_secret(flag, value))
+        || present.any(|(name, value)| is_secret(name, value));
+    if has_secret { "0600" } else { "0644" }
+}
+
 /// Returns a script that writes the managed settings to `temp`, followed by the user's lines.
 pub(crate) fn write_script(node: &NodeContext<'_>, temp: &str) -> ScriptBuilder {
     write_managed(node, temp)
@@ -426,7 +438,7 @@ pub fn probe_unconfigured(facts: &Facts, inputs: &NodeInputs) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::{fs, path::PathBuf, sync::Arc};
+    use std::{fs, os::unix::fs::PermissionsExt, path::PathBuf, sync::Arc};
 
     use super::*;
     use crate::{
@@ -513,6 +525,34 @@ mod tests {
                 ExistingCluster { id: ClusterId(1), members, roles, kept: <_>::default() };
             node.inputs.existing = Some(Arc::new(existing));
             assert_eq!(node.differs(), (0, String::new()));
+        }
+    }
+
+    #[test]
+    fn promise_6_only_root_can_read_settings_that_have_a_secret() {
+        let mut node = Node::new("");
+        node.facts.settings_lines = vec!["ETCD_INITIAL_CLUSTER_TOKEN=etcd-cluster-0".into()];
+        assert_eq!(mode(&node.context()), "0644");
+        node.facts.settings_lines.push("ETCD_DISCOVERY_PROXY=http://jo:sesame@proxy".into());
+        assert_eq!(mode(&node.context()), "0600");
+
+        let mut node = Node::new("");
+        let settings = &mut Arc::make_mut(&mut node.files.etcd).settings;
+        settings.insert("discovery-password".into(), "sesame".into());
+        assert_eq!(mode(&node.context()), "0600");
+    }
+
+    #[test]
+    fn marking_a_member_as_joined_and_resetting_it_keep_the_mode() {
+        for bits in [0o600, 0o644] {
+            let node = Node::new("ETCD_DISCOVERY_PASSWORD=sesame\n");
+            let path = node.dir.path().join("etcd");
+            fs::set_permissions(&path, fs::Permissions::from_mode(bits)).unwrap();
+            let member = &node.cluster.members[0];
+            for script in [mark_joined(member), remove_managed(&node.facts, &node.inputs)] {
+                assert_eq!(node.run(&script).0, 0);
+                assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, bits);
+            }
         }
     }
 

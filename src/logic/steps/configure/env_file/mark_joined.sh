@@ -6,5 +6,5 @@ temp=/etc/default/.etcd.new.$$
   echo "ETCD_INITIAL_CLUSTER=\"$own_entry\""
   echo 'ETCD_INITIAL_CLUSTER_STATE="existing"'
 } >"$temp"
-chmod 0644 "$temp"
+chmod --reference=/etc/default/etcd "$temp"
 put_in_place "$temp" /etc/default/etcd
