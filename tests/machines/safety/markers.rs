@@ -114,7 +114,7 @@ fn change_secrets(audit: &mut Audit<'_>) {
     audit.lab.run_on_all("[ \"$(stat -c %a /etc/default/etcd)\" = 600 ]\n");
 
     // Once someone has opened the file to all users, `status` reads the secret too.
-    let edit = format!("sed -i 's/{SETTING_SECRET}-2/{SETTING_SECRET}-3/' /etc/default/etcd");
+    let edit = "sed -i '/^ETCD_DISCOVERY_PASSWORD=/s/-2/-3/' /etc/default/etcd";
     audit.lab.run_on(N2, &format!("{edit}; chmod 644 /etc/default/etcd\n"));
     for command in ["status lab.toml -v", "status lab.toml --json", "check lab.toml --plain -v"] {
         let session = audit.quorate(command);

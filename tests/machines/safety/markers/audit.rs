@@ -144,16 +144,20 @@ impl<'a> Audit<'a> {
     }
 
     fn search_nodes(&self, secrets: &[String]) {
+        let mut leaks = Vec::new();
+        let mut search = |place: String, text: &str| {
+            leaks.extend(lines_with(secrets, text).map(|line| format!("{place}: {line}")));
+        };
         for (node, arguments) in self.lab.run_on_all("systemctl stop trace; cat /run/arguments\n") {
             for word in ["download-file", "sudo", "etcdctl"] {
                 assert!(arguments.contains(word), "{word} is not traced on {node}");
             }
-            assert_lacks(&format!("the command lines on {node}"), &arguments, secrets);
+            search(format!("a command line on {node}"), &arguments);
         }
 
         for (node, log) in self.lab.run_on_all("find /var/log/sudo-io -type f -exec cat {} +\n") {
             assert!(log.contains(":ops:"), "sudo has no log on {node}");
-            assert_lacks(&format!("sudo's log on {node}"), &log, secrets);
+            search(format!("sudo's log on {node}"), &log);
         }
 
         // In binary files, the marker occurs by chance. etcd itself logs its settings.
@@ -164,14 +168,20 @@ impl<'a> Audit<'a> {
              grep -vE '^(/etc/default/etcd[^:]*:|/run/journal.txt:.* etcd\\[).*{SETTING_SECRET}' || :\n",
             secrets.join("\n")
         ));
-        assert!(found.values().all(String::is_empty), "{found:?}");
+        for (node, lines) in found {
+            search(format!("a file on {node}"), &lines);
+        }
+        assert!(leaks.is_empty(), "{leaks:#?}");
     }
 }
 
 #[track_caller]
 fn assert_lacks(place: &str, text: &str, secrets: &[String]) {
-    let leak = text.lines().find(|line| secrets.iter().any(|secret| line.contains(secret)));
-    assert_eq!(leak, None, "a secret is in {place}");
+    assert_eq!(lines_with(secrets, text).next(), None, "a secret is in {place}");
+}
+
+fn lines_with<'a>(secrets: &[String], text: &'a str) -> impl Iterator<Item = &'a str> {
+    text.lines().filter(|line| secrets.iter().any(|secret| line.contains(secret)))
 }
 
 /// A line from the middle of a key. The first lines of all keys are alike.
