@@ -15,7 +15,7 @@ use crate::{
         input_file::{self, FileKind},
         platform,
     },
-    cluster::{Etcd, secret_setting},
+    cluster::Etcd,
     logic::record::Record,
     runtime::history::run_log_reader,
 };
@@ -108,7 +108,7 @@ pub(crate) fn save_plan(
 
 fn may_have_secret(etcd: &Etcd) -> bool {
     etcd.source.mirror().is_some_and(|url| url.login.is_some())
-        || etcd.settings.iter().any(|(flag, value)| secret_setting::is_secret(flag, value))
+        || etcd.secret_flags().next().is_some()
         || etcd.backup.as_ref().is_some_and(|backup| backup.after.is_some())
 }
 

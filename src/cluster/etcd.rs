@@ -7,6 +7,7 @@ use super::{
     backup::BackupPolicy,
     defaults::{self, CORRUPTION_CHECK_FLAG, Defaults, PEER_NAME_FLAG},
     releases::Feature,
+    secret_setting::is_secret,
     url_login::{self, SplitUrl},
 };
 
@@ -176,6 +177,12 @@ impl Etcd {
     /// One of [`Self::all_settings`].
     pub fn setting(&self, flag: &str) -> Option<String> {
         self.all_settings().remove(flag)
+    }
+
+    /// The flags in the cluster file whose values have a secret.
+    pub(crate) fn secret_flags(&self) -> impl Iterator<Item = &str> {
+        let secret = self.settings.iter().filter(|(flag, value)| is_secret(flag, value));
+        secret.map(|(flag, _)| flag.as_str())
     }
 
     /// Whether the default restriction of the peer port is in force, and names the members.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 pub use self::resources::MIRROR_LOGIN_FILE;
 use self::syntax::{Resource, hash_entry, string};
-use super::{plan_text::Basis, secret_settings};
+use super::plan_text::Basis;
 use crate::{
     base::sanitize,
     cluster::{Cluster, Identity},
@@ -98,7 +98,7 @@ fn after_to_write(node: &NodeContext<'_>) -> Option<String> {
 
 /// Comment lines that ask for the value of each setting with a secret.
 fn secrets_to_write(node: &NodeContext<'_>) -> String {
-    let lines = secret_settings::flags(&node.files.etcd).map(|flag| {
+    let lines = node.files.etcd.secret_flags().map(|flag| {
         let file = resources::secret_file(flag);
         format!("#\n# On every machine, write the value of {flag} to\n# {file}, with mode 0600.\n")
     });

@@ -91,7 +91,7 @@ fn after_function(file: &Path, nodes: &[NodeContext<'_>]) -> Option<ScriptBuilde
 
 /// Defines the shell function `with_secrets` as the filter of all scripts, if a setting has a secret.
 fn secrets_function(file: &Path, nodes: &[NodeContext<'_>]) -> Option<ScriptBuilder> {
-    let flags = secret_settings::flags(&nodes.first()?.files.etcd).join(" ");
+    let flags = nodes.first()?.files.etcd.secret_flags().join(" ");
     let variables =
         Script::builder().var("cluster_file", file.display()).var("secret_flags", &flags);
     (!flags.is_empty()).then(|| variables.include(include_str!("shell_script/with_secrets.sh")))

@@ -47,7 +47,7 @@ pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
     let inputs = &NodeInputs { etcd, ..node.inputs.clone() };
     let settings = file(layout::ENV_FILE, &env_file::content(&NodeContext { inputs, ..*node }));
     resources.push(settings.with("mode", env_file::mode(node)));
-    resources.extend(secret_settings::flags(&node.files.etcd).map(fill_secret));
+    resources.extend(node.files.etcd.secret_flags().map(fill_secret));
     resources.extend(match node.release() {
         Some(version) => release(node, version),
         None => package(node),

@@ -374,10 +374,9 @@ fn other_lines(managed: &str, key_list: &str) -> ScriptBuilder {
 pub(crate) fn mode(node: &NodeContext<'_>) -> &'static str {
     let running = node.facts.process.iter().flat_map(|process| &process.settings);
     let written = node.facts.settings_lines.iter().filter_map(|line| line.split_once('='));
-    let mut wanted = node.files.etcd.settings.iter();
     // The node's own settings count, because the file keeps the lines that the user has added.
     let mut present = running.map(|(name, value)| (name.as_str(), value.as_str())).chain(written);
-    let has_secret = wanted.any(|(flag, value)| is_secret(flag, value))
+    let has_secret = node.files.etcd.secret_flags().next().is_some()
         || present.any(|(name, value)| is_secret(name, value));
     if has_secret { "0600" } else { "0644" }
 }

@@ -13,12 +13,7 @@ use super::{
 use crate::{
     app::edits::{ClusterFile, EditJob},
     base::units::TimeStyle,
-    cluster::{
-        backup::DEFAULT_DIR,
-        etcd,
-        file::edit::Edit,
-        secret_setting::{is_secret, shown},
-    },
+    cluster::{backup::DEFAULT_DIR, etcd, file::edit::Edit, secret_setting::shown},
     event::words::capitalize,
     logic::{machine_list::Machine, spec::Spec, steps::Request},
     pki::Validity,
@@ -217,8 +212,7 @@ fn warnings(text: &str) -> Result<Vec<String>, String> {
     let spec = spec.map_err(|error| sentence(&error.problem))?;
 
     let mut warnings = spec.warnings();
-    let secrets = spec.etcd.settings.iter().filter(|(flag, value)| is_secret(flag, value));
-    warnings.extend(secrets.map(|(flag, _)| {
+    warnings.extend(spec.etcd.secret_flags().map(|flag| {
         format!("the cluster file gets the secret in {flag}; do not commit or share it")
     }));
     Ok(warnings)
