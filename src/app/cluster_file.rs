@@ -17,9 +17,14 @@ use crate::{
         file_set,
         input_file::{FileKind, read_text, real_path},
     },
-    cluster::{Cluster, Digest, Member, MemberName, file::FileError, url_login::LOGIN_FILE},
-    logic::{script::quote, spec::Spec},
-    runtime::{engine::vault::key_gaps::StandIns, history::known, mirror_login, practice},
+    cluster::{Cluster, Digest, Etcd, Member, MemberName, file::FileError, url_login::LOGIN_FILE},
+    logic::{
+        script::{layout::BACKUP_AFTER, quote},
+        spec::Spec,
+    },
+    runtime::{
+        after_file, engine::vault::key_gaps::StandIns, history::known, mirror_login, practice,
+    },
 };
 
 /// A cluster's files cannot be found or used, or an argument does not fit them.
@@ -46,6 +51,9 @@ pub(crate) enum ClusterFileError {
     #[error("{} cannot be read: {error}; restore it from a backup, or delete it if the cluster does \
              not exist", path.display())]
     UnreadableLock { path: PathBuf, error: io::Error },
+    #[error("failed to read {}, which after_file names: {error}; if git ignores that file, copy it \
+             from a colleague, or from {BACKUP_AFTER} on a node", path.display())]
+    UnreadableAfterFile { path: PathBuf, error: io::Error },
     #[error("--gone names every member; leave out at least one")]
     AllGone,
     #[error("{name} is not a member; the members are {}", members.join(", "))]
@@ -267,6 +275,8 @@ pub(crate) fn parse(path: &Path, text: &str) -> Result<LoadedCluster> {
         super::lock_file::add_defaults(&mut spec, path);
     }
 
+    read_after_file(Arc::make_mut(&mut spec.etcd))?;
+
     // Only a download needs the login, so its file must not stop other commands.
     let mut warnings = spec.warnings();
     if let Err(error) = mirror_login::complete(dir, &mut Arc::make_mut(&mut spec.etcd).source) {
@@ -281,6 +291,14 @@ pub(crate) fn parse(path: &Path, text: &str) -> Result<LoadedCluster> {
         typed: None,
         stand_ins: StandIns::default(),
     })
+}
+
+fn read_after_file(etcd: &mut Etcd) -> Result<()> {
+    if let (Some(path), Some(policy)) = (&etcd.after_file, &mut etcd.backup) {
+        let explain = |error| ClusterFileError::UnreadableAfterFile { path: path.clone(), error };
+        policy.after = Some(after_file::read(path).map_err(explain)?);
+    }
+    Ok(())
 }
 
 /// The end of the message about a missing file, if another file has a `similar` name.
@@ -320,6 +338,21 @@ mod tests {
         for bytes in [utf16, [b"# J\xf6rg\n", SAMPLE.as_bytes()].concat()] {
             assert_eq!(save_and_read(dir.path(), CLUSTER_FILE, bytes), Ok(5));
         }
+    }
+
+    #[test]
+    fn a_missing_or_blank_after_file_never_counts_as_no_command() {
+        let dir = tempfile::tempdir().unwrap();
+        let text = format!("{SAMPLE}\n[backup]\nafter_file = 'command'\n");
+        let load = || parse(&dir.path().join(CLUSTER_FILE), &text).map_err(|e| e.to_string());
+        assert!(load().err().unwrap().contains("command, which after_file names"));
+
+        fs::write(dir.path().join("command"), "\n").unwrap();
+        assert!(load().err().unwrap().contains("it has no command"));
+
+        fs::write(dir.path().join("command"), "cd /mnt\r\ncp \"$1\" .\r\n").unwrap();
+        let policy = load().unwrap().etcd.backup.clone().unwrap();
+        assert_eq!(policy.after.unwrap().reveal(), "cd /mnt\ncp \"$1\" .");
     }
 
     #[test]

@@ -69,6 +69,7 @@ impl Fingerprint {
             root_user,
         ]);
         paths.extend(loaded.etcd.client_ca.clone());
+        paths.extend(loaded.etcd.after_file.clone());
         paths.extend(cluster.members.iter().map(|member| cluster.tls.cert_of(&member.name)));
 
         let contents = paths.iter().map(|path| input_file::read(path, FileKind::METADATA).ok());

@@ -43,6 +43,8 @@ pub struct Etcd {
     /// `None`: the nodes make no scheduled backups.
     pub backup: Option<BackupPolicy>,
     pub backup_origin: BackupOrigin,
+    /// The local file that has the policy's `after`. Whoever loads the cluster file has to read it.
+    pub after_file: Option<PathBuf>,
 }
 
 /// What a cluster gets where its file is silent.

@@ -152,6 +152,7 @@ fn etcd_options(
     if let Some(table) = root.table("backup", "in [backup]")? {
         etcd.backup = backup::policy(&table, &cluster.data_dir)?;
         etcd.backup_origin = BackupOrigin::File;
+        etcd.after_file = backup::after_file(&table, places)?.filter(|_| etcd.backup.is_some());
     }
     Ok(etcd)
 }

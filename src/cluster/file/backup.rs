@@ -1,8 +1,9 @@
 //! `[backup]`: the schedule, the retention and the command for the off-site copy.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::{
+    BaseDirs,
     error::{FileError, Problem, error_at},
     etcd::{is_absolute_path, unsafe_path_char},
     table::{Located, Table},
@@ -17,7 +18,7 @@ pub(super) fn policy(
     table: &Table<'_>,
     data_dir: &Path,
 ) -> Result<Option<BackupPolicy>, FileError> {
-    table.reject_unknown_keys(&["schedule", "keep", "dir", "after"])?;
+    table.reject_unknown_keys(&["schedule", "keep", "dir", "after", "after_file"])?;
 
     let mut policy = BackupPolicy::default();
     if let Some(Located { value: text, line }) = table.text("schedule")? {
@@ -51,6 +52,20 @@ pub(super) fn policy(
 
     policy.after = table.text("after")?.and_then(|after| AfterCommand::new(&after.value));
     Ok(Some(policy))
+}
+
+/// The local file that has the command, instead of `after`.
+pub(super) fn after_file(
+    table: &Table<'_>,
+    places: &BaseDirs<'_>,
+) -> Result<Option<PathBuf>, FileError> {
+    if let (Some(Located { value: text, line }), Some(_)) =
+        (table.text("after_file")?, table.text("after")?)
+    {
+        let why = "would be a second command; keep either after or after_file";
+        return Err(error_at(line, Problem::Path { text, why }));
+    }
+    table.path("after_file", places.dir, places.home)
 }
 
 fn dir_problem(dir: &str, data_dir: &Path) -> Option<&'static str> {
@@ -91,6 +106,18 @@ mod tests {
     }
 
     #[test]
+    fn promise_6_a_command_from_its_own_file_is_not_written_into_the_cluster_file() {
+        let sample = include_str!("../../../assets/cluster.toml");
+        let text = format!("{sample}\n[backup]\nafter_file = 'command'\n");
+        let (read, mut etcd) = read_all(&text, Path::new("/lab"), None).unwrap();
+        assert_eq!(etcd.after_file.as_deref(), Some(Path::new("/lab/command")));
+
+        etcd.backup.as_mut().unwrap().after = AfterCommand::new("PASSWORD=sesame true");
+        let written = write_all(&read.cluster, &etcd);
+        assert!(written.contains("after_file = \"/lab/command\"") && !written.contains("sesame"));
+    }
+
+    #[test]
     fn mistakes_are_named() {
         for (line, expected) in [
             ("schedule = '0 3 * * *'", "not a systemd calendar event"),
@@ -104,6 +131,7 @@ mod tests {
             ("dir = 'backups'", "is not absolute"),
             ("dir = '/a b'", "special character"),
             ("dir = '/var/lib/etcd/backups'", "in etcd's data directory"),
+            ("after = 'true'\nafter_file = 'command'", "keep either after or after_file"),
             ("shedule = 'daily'", "did you mean"),
         ] {
             let error = parse(&format!("[backup]\n{line}")).unwrap_err();

@@ -63,7 +63,9 @@ pub(super) fn write_spec(spec: &Spec) -> String {
         path("data_dir", &cluster.data_dir),
     ]);
     lines.extend(release(etcd));
-    lines.extend(etcd.backup_in_file().into_iter().flat_map(backup));
+    if let Some(policy) = etcd.backup_in_file() {
+        lines.extend(backup(policy, etcd.after_file.as_deref()));
+    }
     if etcd.declines_backups() {
         lines.extend([String::new(), "[backup]".to_owned(), line("schedule", NO_SCHEDULE)]);
     }
@@ -140,7 +142,7 @@ fn release(etcd: &Etcd) -> Vec<String> {
     lines
 }
 
-fn backup(policy: &BackupPolicy) -> Vec<String> {
+fn backup(policy: &BackupPolicy, after_file: Option<&Path>) -> Vec<String> {
     let mut lines = vec![
         String::new(),
         "# Each node saves snapshots on its own disk. A command in `after` can copy them elsewhere.".to_owned(),
@@ -149,7 +151,10 @@ fn backup(policy: &BackupPolicy) -> Vec<String> {
     ];
     lines.extend((!policy.keeps_week).then(|| format!("keep = {}", policy.keep)));
     lines.push(line("dir", &policy.dir));
-    lines.extend(policy.after.iter().map(|command| line("after", command.reveal())));
+    lines.extend(match after_file {
+        Some(file) => Some(path("after_file", file)),
+        None => policy.after.as_ref().map(|command| line("after", command.reveal())),
+    });
     lines
 }
 

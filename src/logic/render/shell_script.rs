@@ -83,9 +83,12 @@ fn login_function(file: &Path, nodes: &[NodeContext<'_>]) -> Option<ScriptBuilde
 
 /// Defines the shell function `after_command`, if the schedule has such a command.
 fn after_function(file: &Path, nodes: &[NodeContext<'_>]) -> Option<ScriptBuilder> {
-    let command = nodes.first()?.files.etcd.backup.as_ref()?.after.as_ref()?;
-    let variables =
-        Script::builder().var("cluster_file", file.display()).var("after_sha256", command.digest());
+    let etcd = &nodes.first()?.files.etcd;
+    let command = etcd.backup.as_ref()?.after.as_ref()?;
+    let variables = Script::builder()
+        .var("after_source", etcd.after_file.as_deref().unwrap_or(file).display())
+        .flag("is_after_file", etcd.after_file.is_some())
+        .var("after_sha256", command.digest());
     Some(variables.include(include_str!("shell_script/after_command.sh")))
 }
 

@@ -15,6 +15,7 @@ use crate::{
     cluster::{
         Address, Cluster, ClusterName, Etcd, EtcdVersion, Login, Member, MemberName, TlsPaths,
         Token,
+        backup::AfterCommand,
         etcd::{ADDRESS_PLACEHOLDER, Baseline},
         file::{self, flag_name},
         secret_setting,
@@ -24,10 +25,11 @@ use crate::{
         reconcile,
         script::layout::{ROOT_USER_CERT, ROOT_USER_KEY},
         spec::Spec,
-        steps::configure::client_address,
+        steps::{backup::schedule, configure::client_address},
         survey::{Facts, facts::RunningEtcd, settings},
     },
     pki::{client::Client, root_user},
+    runtime::after_file,
 };
 
 /// etcd's own default for `--initial-cluster-token`.
@@ -101,9 +103,7 @@ pub(super) fn describe(
 
     found.set_data_dir(&all_facts.iter().copied().map(data_dir).collect());
     found.add_settings(&surveyed);
-    // The file describes what runs, so without quorate's timers its schedule is `none`.
-    let schedule = all_facts.iter().find_map(|facts| facts.backup_schedule.as_ref());
-    found.etcd.backup = schedule.map(crate::logic::steps::backup::schedule::policy_of);
+    found.set_schedule(&all_facts);
     found.add_certificates(&nodes, &surveyed)?;
     Ok(found)
 }
@@ -264,6 +264,24 @@ impl Discovery {
             self.cluster.data_dir = default;
             self.obstacle.get_or_insert(why);
         }
+    }
+
+    /// The file describes what runs, so without quorate's timers its schedule is `none`.
+    fn set_schedule(&mut self, all_facts: &[&Facts]) {
+        let installed = all_facts.iter().find_map(|facts| facts.backup_schedule.as_ref());
+        self.etcd.backup = installed.map(schedule::policy_of);
+        if self.after_command().is_some() {
+            self.etcd.after_file = Some(after_file::NAME.into());
+            self.notes.push(format!(
+                "The command in `after` may have a password, so it is in the file {}, which git \
+                 ignores.",
+                after_file::NAME
+            ));
+        }
+    }
+
+    pub(super) fn after_command(&self) -> Option<&AfterCommand> {
+        self.etcd.backup.as_ref()?.after.as_ref()
     }
 
     /// Adds the settings that all members share. A path names a file that a new member would lack.

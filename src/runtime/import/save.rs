@@ -13,6 +13,7 @@ use crate::{
     },
     pki::gitignore,
     runtime::{
+        after_file,
         engine::Connector,
         fetch,
         history::cluster_lock::{self, ClusterLock, LockOwner, LockedMember},
@@ -46,6 +47,13 @@ pub fn save(
     if lock.as_ref().is_some_and(|lock| lock.cluster != found.running.cluster) {
         return Err(ImportError::Exists(lock_path));
     }
+    let after_path = dir.join(after_file::NAME);
+    if let Some(command) = found.after_command()
+        && after_path.exists()
+        && after_file::read(&after_path).map_err(failed(&after_path))? != *command
+    {
+        return Err(ImportError::Exists(after_path));
+    }
 
     let set = match key_connector {
         Some(ssh) => fetch::with_keys(&found.certificates, &found.keys, ssh, &found.cluster.login)?,
@@ -55,6 +63,9 @@ pub fn save(
     gitignore::cover_keys(dir, set.keys()).map_err(failed(dir))?;
     file_set::finish(dir);
     set.missing_in(dir).write_set(dir)?;
+    if let Some(command) = found.after_command() {
+        after_file::save(dir, command).map_err(failed(&after_path))?;
+    }
 
     // Without the lock, the file could be mistaken for a new cluster, so the file comes last.
     if lock.is_none() {

@@ -1,7 +1,9 @@
 
-# after_command: prints the value of `after` in the cluster file, which is any kind of TOML string.
+# after_command: prints the value of `after` in the cluster file, which is any kind of TOML string, or
+# the content of `after_file`.
 after_command() {
-  awk -v single="'" '
+  awk -v single="'" -v is_after_file="$is_after_file" '
+    BEGIN { found = is_after_file != "" }
     { sub(/\r$/, "") }
     !found && !/^[ \t]*#/ && match($0, "(^|[ \t{,.])[\"" single "]?after[\"" single "]?[ \t]*=[ \t]*") {
       found = 1
@@ -12,6 +14,7 @@ after_command() {
       escaped["n"] = "\n"; escaped["t"] = "\t"; escaped["r"] = "\r"
       quote = substr(text, 1, 1)
       end = substr(text, 1, 3) == quote quote quote ? quote quote quote : quote
+      if (is_after_file != "") { value = text; text = "" }
       for (at = length(end) + 1; at <= length(text); at++) {
         # Quotes may come right before the three that end a string.
         if (substr(text, at, length(end)) == end && (end == quote || substr(text, at + 3, 1) != quote)) break
@@ -25,10 +28,10 @@ after_command() {
       }
       sub(/^[ \t\n]+/, "", value); sub(/[ \t\n]+$/, "", value)
       printf "%s", value
-    }' <"$cluster_file"
+    }' <"$after_source"
 }
 # macOS has only shasum.
 case $(after_command | if command -v sha256sum >/dev/null; then sha256sum; else shasum -a 256; fi) in
   "$after_sha256"*) ;;
-  *) echo "'after' in $cluster_file has changed since this script was created, or has a Unicode escape" >&2; exit 1 ;;
+  *) echo "the backup command in $after_source has changed since this script was created, or has a Unicode escape" >&2; exit 1 ;;
 esac

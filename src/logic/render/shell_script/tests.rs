@@ -409,12 +409,13 @@ fn uploads_are_sent_with_the_script() {
 }
 
 #[test]
-fn the_command_in_after_is_read_from_any_kind_of_toml_string() {
+fn the_command_in_after_is_read_from_any_kind_of_toml_string_or_from_its_file() {
     let file = tempfile::NamedTempFile::new().unwrap();
-    let read = |text: &str, command: &str| {
+    let read_from = |is_after_file: bool, text: &str, command: &str| {
         std::fs::write(&file, text).unwrap();
         let script = Script::builder()
-            .var("cluster_file", file.path().display())
+            .var("after_source", file.path().display())
+            .flag("is_after_file", is_after_file)
             .var("after_sha256", Digest::of(command.as_bytes()))
             .include(include_str!("after_command.sh"))
             .line("after_command");
@@ -422,7 +423,10 @@ fn the_command_in_after_is_read_from_any_kind_of_toml_string() {
             crate::logic::script::node_shell().args(["-uc", &String::from(script)]).output();
         String::from_utf8(shell.unwrap().stdout).unwrap()
     };
+    let read = |text: &str, command: &str| read_from(false, text, command);
 
+    let command = "after='a\\n'\ncp \"$1\" .";
+    assert_eq!(read_from(true, "\nafter='a\\n'\r\ncp \"$1\" .\r\n", command), command);
     for text in [
         "# after = 'old'\n[backup]\nafter = 'cp \"$1\" \\ # ü' # note\n",
         "backup = { keep = 2, \"after\"=\"a \\\"b\\\" \\\\ \\n'c'\" }\n",

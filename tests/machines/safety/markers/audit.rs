@@ -8,7 +8,7 @@ use std::{
 
 use tempfile::TempDir;
 
-use super::{AFTER_PASSWORD, MARKER, SETTING_SECRET};
+use super::{MARKER, SETTING_SECRET};
 use crate::{
     shared::session::Session,
     support::{
@@ -18,8 +18,9 @@ use crate::{
 };
 
 const STRACE_OPTIONS: &str = "-f -qq -e trace=execve -e signal=none -s 100000 -A -o";
-/// The user's own file, and those for a mirror's login.
-const FILES_WITH_PASSWORD: [&str; 3] = ["lab.toml", "icc-etcd/mirror-login", "clone/mirror-login"];
+/// The user's own file, and the private ones that git ignores.
+const FILES_WITH_PASSWORD: [&str; 4] =
+    ["lab.toml", "icc-etcd/mirror-login", "clone/mirror-login", "imported/backup-after"];
 
 pub(super) struct Audit<'a> {
     pub(super) lab: &'a Lab,
@@ -132,13 +133,8 @@ impl<'a> Audit<'a> {
         assert!(read(&self.home().join("arguments")).contains(r#"["curl""#));
         let exempt = FILES_WITH_PASSWORD.map(|name| self.home().join(name));
         let is_searched = |path: &&PathBuf| !exempt.contains(path) && !path.ends_with("store.p12");
-        // `import` gives the user's own command back. Without it, the next `up` would end the copies.
-        let imported = self.home().join("imported/cluster.toml");
-        assert_eq!(read(&imported).matches(AFTER_PASSWORD).count(), 1);
         for path in others.iter().filter(is_searched) {
-            let text = read(path);
-            let text = if *path == imported { text.replace(AFTER_PASSWORD, "") } else { text };
-            assert_lacks(&path.to_string_lossy(), &text, &secrets);
+            assert_lacks(&path.to_string_lossy(), &read(path), &secrets);
         }
         self.search_nodes(&secrets);
     }
