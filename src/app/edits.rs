@@ -1,8 +1,6 @@
 //! Keeps edits to the cluster file and its certificates in memory, until their plan is started or saved.
 
 use std::{
-    fs,
-    os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
@@ -224,10 +222,7 @@ impl PendingEdits {
 
         let Some(text) = &edits.text else { return Ok(()) };
         let edited = self.move_new_login(text)?;
-        fs::metadata(file)
-            .map(|metadata| metadata.permissions().mode() & 0o777)
-            .and_then(|mode| atomic_file::write_with_mode(file, edited.as_bytes(), mode))
-            .failed_to(format!("write {}", file.display()))
+        atomic_file::rewrite(file, edited.as_bytes()).failed_to(format!("write {}", file.display()))
     }
 
     /// Saves the login of a new `source` in its own file, and returns the edited text without it.
@@ -317,7 +312,7 @@ fn ensure_certificate(loaded: &LoadedCluster, name: &MemberName) -> Result<Optio
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
+    use std::{collections::BTreeMap, fs};
 
     use tempfile::TempDir;
 

@@ -27,6 +27,11 @@ pub(crate) fn write_with_mode(path: &Path, contents: &[u8], mode: u32) -> io::Re
     Ok(())
 }
 
+/// Like [`write()`], but the file has to exist, and keeps its mode.
+pub(crate) fn rewrite(path: &Path, contents: &[u8]) -> io::Result<()> {
+    write_with_mode(path, contents, path.metadata()?.permissions().mode() & 0o777)
+}
+
 /// Creates a file, or fails with [`ErrorKind::AlreadyExists`].
 pub(crate) fn write_new(path: &Path, contents: &[u8]) -> io::Result<()> {
     if path.symlink_metadata().is_ok() {

@@ -1,6 +1,6 @@
 //! Gives the clients of a new cluster a CA of their own, if the members' CA also signs for others.
 
-use std::{fs, os::unix::fs::PermissionsExt, path::PathBuf};
+use std::path::PathBuf;
 
 use jiff::Timestamp;
 use openssl::x509::{X509, X509Req};
@@ -60,9 +60,6 @@ pub(crate) fn provide(loaded: &LoadedCluster) -> Result<PathBuf> {
     let action = format!("add client_ca to {}", loaded.file.display());
     let text = Edit::ClientCa(&written).apply(&read_cluster_text(&loaded.file)?);
     let text = text.failed_to(action.clone())?;
-    fs::metadata(&loaded.file)
-        .map(|metadata| metadata.permissions().mode())
-        .and_then(|mode| atomic_file::write_with_mode(&loaded.file, text.as_bytes(), mode))
-        .failed_to(action)?;
+    atomic_file::rewrite(&loaded.file, text.as_bytes()).failed_to(action)?;
     Ok(path)
 }

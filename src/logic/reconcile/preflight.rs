@@ -13,8 +13,9 @@ use crate::{
         plan::Access,
         script::layout::MIN_FREE_KIB,
         steps::{
-            NodeContext, NodeFiles, NodeInputs, SurveyedNode, configure::env_file,
-            quota::fits_quota,
+            NodeContext, NodeFiles, NodeInputs, SurveyedNode,
+            configure::env_file,
+            quota::{QUOTA_VARIABLE, fits_quota},
         },
         survey::Facts,
     },
@@ -122,13 +123,12 @@ fn rejected_settings<'a>(
 /// Checks the quota against the database size, which a rehearsal on empty data cannot do.
 fn quota(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let NodeContext { facts, inputs, .. } = *node;
-    let key = "ETCD_QUOTA_BACKEND_BYTES";
     let wanted = inputs.etcd.setting(QUOTA_FLAG);
     let wanted = wanted.as_deref();
-    let is_ours = wanted.is_some() || facts.set_by_file.contains(key);
+    let is_ours = wanted.is_some() || facts.set_by_file.contains(QUOTA_VARIABLE);
     let bytes = facts.running().map(|etcd| etcd.db_bytes).or(facts.db_bytes)?;
     let values = values!(quota = wanted.unwrap_or("the default of 2147483648"), bytes = bytes);
-    let changes = is_ours && wanted != env_file::value(facts, key);
+    let changes = is_ours && wanted != env_file::value(facts, QUOTA_VARIABLE);
     (changes && !fits_quota(facts, inputs, bytes))
         .then(|| found(Key::QUOTA_TOO_SMALL, None, values))
 }

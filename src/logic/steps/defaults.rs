@@ -80,13 +80,21 @@ fn for_new_cluster(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Defaults {
     let nodes = || surveys.values().map(|node| &node.facts);
     let free_kib = nodes().filter_map(|facts| Some(facts.disk.as_ref()?.0)).min();
     Defaults::choose(&NewCluster {
-        version: etcd.version.or_else(|| nodes().filter_map(Facts::expected_version).min()),
+        version: oldest_version(etcd, surveys),
         certificates,
         has_client_ca: etcd.client_ca.is_some(),
         free_bytes: free_kib.map(|kib| kib << 10),
         backups: etcd.backup.as_ref().map_or(0, |policy| policy.keep),
         flags_on_nodes: &nodes().flat_map(own_flags).collect(),
     })
+}
+
+/// The oldest etcd that a new cluster would have on these nodes.
+pub fn oldest_version(
+    etcd: &Etcd,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+) -> Option<EtcdVersion> {
+    etcd.version.or_else(|| surveys.values().filter_map(|node| node.facts.expected_version()).min())
 }
 
 /// The flags that a node's settings file has, and that no cluster file has put there.

@@ -11,6 +11,7 @@ use crate::{
         findings::{Diagnosis, Key, found, values},
         plan::ChangeKind,
         script::quote,
+        steps::defaults::oldest_version,
     },
     runtime::engine::{config::RunConfig, vault::Vault},
 };
@@ -61,9 +62,7 @@ fn open_peer_port(vault: &Vault, overview: &Overview) -> Option<Diagnosis> {
         return None;
     }
 
-    let on_nodes =
-        || overview.surveys.values().filter_map(|node| node.facts.expected_version()).min();
-    let version = etcd.version.or_else(on_nodes)?;
+    let version = oldest_version(etcd, &overview.surveys)?;
     // An even older etcd has the finding about the clients' CA.
     (version.has(Feature::SeparateClientCa) && version.lacks(Feature::PeerNameLists))
         .then(|| found(Key::CLIENT_CA_UNSUPPORTED_PEERS, None, values!(version = version)))
