@@ -93,6 +93,8 @@ pub(crate) fn the_manifest_sets_up_a_release(lab: &Lab) {
 pub(crate) fn the_manifest_reads_a_mirrors_login_from_the_node(lab: &Lab) {
     const LOGIN_FILE: &str = "/root/etcd-mirror-login";
     const SETTING_FILE: &str = "/root/etcd-discovery-password";
+    const AFTER_FILE: &str = "/etc/quorate-backup.after";
+    const AFTER: &str = "echo sesame >/root/got; cp -t /srv";
     let mirror = private_mirror(lab.own_address(), releases(), "jo:sesame");
     let mut file = Scenario::file_only(lab, 3);
     file.add_line(
@@ -100,8 +102,10 @@ pub(crate) fn the_manifest_reads_a_mirrors_login_from_the_node(lab: &Lab) {
         &format!("version = \"{VERSION}\"\nsource = \"http://jo:sesame@{mirror}/v{VERSION}\"\n"),
     );
     file.settings = "discovery-password = 'open sesame'";
+    file.backup = Some(format!("schedule = 'yearly'\nafter = '{AFTER}'"));
     let manifest = export(lab, &file);
     assert!(manifest.contains(&format!("# {SETTING_FILE}")));
+    assert!(manifest.contains(&format!("# {AFTER_FILE}")));
     assert!(manifest.contains(&format!("# {LOGIN_FILE}")) && !manifest.contains("sesame"));
     let note = lab.quorate(&["plan", file.save(), "--as", "puppet"]).stderr;
     assert!(note.contains(LOGIN_FILE), "{note}");
@@ -111,6 +115,9 @@ pub(crate) fn the_manifest_reads_a_mirrors_login_from_the_node(lab: &Lab) {
     lab.run_on_all(&format!("echo open sesame >{SETTING_FILE}\n"));
     assert!(apply(lab, NODE, CHANGED | FAILED).contains(&format!("USER:PASSWORD to {LOGIN_FILE}")));
     lab.run_on_all(&format!("echo jo:sesame >{LOGIN_FILE}\n"));
+    assert!(apply(lab, NODE, CHANGED | FAILED).contains(&format!("'after' to {AFTER_FILE}")));
+    lab.run_on_all(&format!("echo '{AFTER}' >{AFTER_FILE}\n"));
     assert_sets_up_the_planned_cluster(lab, &file);
+    lab.run_on(NODE, "systemctl start quorate-backup && grep -x sesame /root/got && ls /srv/*.db\n");
     lab.run_on_all("[ \"$(stat -c %a /etc/default/etcd)\" = 600 ]\n");
 }
