@@ -90,6 +90,8 @@ fn preflight_shows_causes_and_not_their_symptoms() {
             "replacement-pending@n1 !certificate-names/member@n2",
             "!new-ca !certificate-dates/member@n1 => !certificate-dates/member@n1",
             "!new-ca certificate-dates/member@n1",
+            "!certificate-key/member !certificate-not-allowed/default => !certificate-key/member",
+            "!certificate-usage/member !certificate-not-allowed/default",
             "deleted-data/quorum deleted-data@n1 lost-data@n2 => deleted-data/quorum",
             "deleted-data@n1 lost-data@n2",
             "replaces-etcd !port-taken@n1 => !port-taken@n1",

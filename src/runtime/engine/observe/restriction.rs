@@ -42,7 +42,10 @@ impl Restriction {
     /// The certificate's names, if the setting `value` refuses it.
     pub(crate) fn refused_names(&self, value: &str, pem: &[u8]) -> Option<String> {
         let names = (self.names)(&X509::from_pem(pem).ok()?);
-        (!names.iter().any(|name| allows(value, name))).then(|| names.join(", "))
+        if names.iter().any(|name| allows(value, name)) {
+            return None;
+        }
+        Some(if names.is_empty() { "no name".to_owned() } else { names.join(", ") })
     }
 
     /// The members whose local certificates `value` refuses, each with that certificate's names.
