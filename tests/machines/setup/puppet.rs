@@ -118,6 +118,9 @@ pub(crate) fn the_manifest_reads_a_mirrors_login_from_the_node(lab: &Lab) {
     assert!(apply(lab, NODE, CHANGED | FAILED).contains(&format!("'after' to {AFTER_FILE}")));
     lab.run_on_all(&format!("echo '{AFTER}' >{AFTER_FILE}\n"));
     assert_sets_up_the_planned_cluster(lab, &file);
-    lab.run_on(NODE, "systemctl start quorate-backup && grep -x sesame /root/got && ls /srv/*.db\n");
+    lab.run_on(
+        NODE,
+        "systemctl start quorate-backup && grep -x sesame /root/got && ls /srv/*.db\n",
+    );
     lab.run_on_all("[ \"$(stat -c %a /etc/default/etcd)\" = 600 ]\n");
 }
