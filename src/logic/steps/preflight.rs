@@ -249,7 +249,7 @@ fn check_apt_candidate(node: &NodeContext<'_>) -> Option<Diagnosis> {
 /// Before 3.5, etcd's JSON gateway can only connect with the members' certificate.
 fn check_client_ca(node: &NodeContext<'_>) -> Option<Diagnosis> {
     node.inputs.etcd.client_ca.as_ref()?;
-    let Some(version) = node.facts.expected_version() else {
+    let Some(version) = node.release().or_else(|| node.facts.expected_version()) else {
         let awaits_lists = !node.facts.has_apt_lists && !node.is_member();
         return awaits_lists
             .then(|| node_finding(node, Key::CLIENT_CA_UNSUPPORTED_UNKNOWN, values!()));
