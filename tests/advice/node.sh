@@ -54,6 +54,16 @@ damage_database() { damage snap/db bs=4096 count=4; }
 # Overwrites early entries of the Raft log. The database stays readable.
 damage_log() { damage wal/0000000000000000-0000000000000000.wal bs=200 seek=3 count=1; }
 
+# corrupt OLD NEW: changes a value in the running member's database, as a faulty disk would. Both have the same length.
+corrupt() {
+  offsets=$(grep -aboF "$1" /var/lib/etcd/member/snap/db | cut -d : -f 1 | grep .)
+  for offset in $offsets; do
+    printf %s "$2" | dd of=/var/lib/etcd/member/snap/db bs=1 seek="$offset" conv=notrunc status=none
+  done
+}
+
+is_stored() { grep -qaF "$1" /var/lib/etcd/member/snap/db; }
+
 has_failed() { test "$(systemctl show etcd -p Result --value)" != success; }
 
 # hold_start: etcd's next start waits until /run/etcd-hold is gone, and creates /run/etcd-held meanwhile.

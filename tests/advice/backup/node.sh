@@ -10,16 +10,6 @@ use_own_disk() {
 # leave_free MB: resizes that file system, because filling it would take real memory.
 leave_free() { mount -o "remount,size=$(($(df -Pm /var/lib/etcd | awk 'END { print $3 }') + $1))m" /var/lib/etcd; }
 
-# corrupt OLD NEW: changes a value in the running member's database, as a faulty disk would. Both have the same length.
-corrupt() {
-  offsets=$(grep -aboF "$1" /var/lib/etcd/member/snap/db | cut -d : -f 1 | grep .)
-  for offset in $offsets; do
-    printf %s "$2" | dd of=/var/lib/etcd/member/snap/db bs=1 seek="$offset" conv=notrunc status=none
-  done
-}
-
-is_stored() { grep -qaF "$1" /var/lib/etcd/member/snap/db; }
-
 # Runs the timer's service in a new second, since the time is the backup's name.
 back_up() {
   now=$(date +%s)

@@ -15,7 +15,7 @@ use crate::{
 };
 
 const UNIT: &str = "test-prometheus";
-const METRICS_PORT: &str = "listen-metrics-urls = \"http://0.0.0.0:2381\"";
+const METRICS_PORT: &str = "listen-metrics-urls = \"http://{address}:2381\"";
 const RULE_TESTS: &str = include_str!("alerts.yml");
 
 /// Waits until the query has a result.

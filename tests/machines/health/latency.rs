@@ -44,6 +44,9 @@ fn far_away(lab: &Lab) -> String {
         let key = key.filter(|(names, _)| names.split(',').any(|name| name == address));
         known_there.extend(key.map(|(_, key)| format!("[{ip}]:{port} {key}\n")));
     }
+    // Outside the practice machines' folder, the file would ask for the default backups.
+    cluster.push_str("\n[backup]\nschedule = \"none\"\n");
+
     let dir = lab.state().join("far-away");
     fs::create_dir_all(&dir).expect("a folder");
     fs::write(dir.join("known_hosts"), known_there).expect("the keys");

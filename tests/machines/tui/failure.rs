@@ -226,8 +226,7 @@ pub(crate) fn a_failed_setup_is_undone_and_its_support_bundle_has_no_key(lab: &L
     assert!(made.values().all(String::is_empty), "{made:?}");
     let aside = lab.run_on_all("ls /etc/etcd | sed 's/[.]2[0-9TZ]*Z$/ aside/'\n");
     for (node, names) in aside {
-        let wanted = "ca.pem aside\nkubernetes-key.pem aside\nkubernetes.pem aside";
-        assert_eq!(names, wanted, "{node}");
+        assert_eq!(names, "ca.pem aside\nkubernetes.pem aside", "{node}: only the key is deleted");
     }
     assert_no_key_in(lab, folder.path());
     lab.run_on(BROKEN_NODE, &format!("{RESTORE_MIRROR}apt-get update -q\n"));
