@@ -621,6 +621,29 @@ fn git_stages_no_key_that_a_command_writes() {
 }
 
 #[test]
+fn git_stages_no_key_that_is_issued_from_outside_the_repository() {
+    let above = TempDir::new().unwrap();
+    let dir = TempDir::new_in(&above).unwrap();
+    fs::write(dir.path().join("cluster.toml"), include_str!("../assets/cluster.toml")).unwrap();
+
+    quorate(&above, "certs issue").arg(dir.path()).assert().success();
+    assert!(dir.path().join("ca-key.pem").exists());
+    assert_eq!(staged_keys(&dir), "");
+}
+
+#[test]
+fn git_stages_no_file_that_after_file_names() {
+    let dir = cluster_folder();
+    let mut text = fs::read_to_string(dir.path().join("cluster.toml")).unwrap();
+    text.push_str("\n[backup]\nafter_file = 'offsite.sh'\n");
+    fs::write(dir.path().join("cluster.toml"), text).unwrap();
+    fs::write(dir.path().join("offsite.sh"), "echo PRIVATE KEY").unwrap();
+
+    quorate(&dir, "plan").assert().success();
+    assert_eq!(staged_keys(&dir), "");
+}
+
+#[test]
 fn git_stages_no_key_that_the_user_brings_into_an_older_folder() {
     let dir = cluster_folder();
     fs::write(dir.path().join(".gitignore"), "# Private keys\n/kubernetes-key.pem\n").unwrap();

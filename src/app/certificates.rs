@@ -23,7 +23,7 @@ use self::{
     folder_scan::{UnreadableFolder, next_request_dir},
     renewal::{DAY_SECS, RenewalError},
 };
-use super::{Exit, FailedTo, Result, cluster_file::LoadedCluster, lock_file};
+use super::{Exit, FailedTo, Result, cluster_file::LoadedCluster, keys::ignore, lock_file};
 use crate::{
     base::{file_set, input_file::real_path},
     cluster::{Member, TlsPaths, defaults::CLIENT_CA_FILE, extra_name::ExtraName, url::Url},
@@ -135,7 +135,7 @@ pub(crate) fn issue(
         let written = replace_with(set, into)?;
         return Ok(IssuedFiles { written, ca_keys, has_new_client_ca: false });
     }
-    let written = write_with_subfolders(&set, into)?;
+    let written = write_with_subfolders(loaded, &set, into)?;
     Ok(IssuedFiles { written, ca_keys, has_new_client_ca: is_company_ca })
 }
 
@@ -151,14 +151,19 @@ pub(super) fn member_names(loaded: &LoadedCluster) -> impl Fn(&Member) -> Vec<Ex
     move |member| [loaded.certificate_names(member), advertised.clone()].concat()
 }
 
-fn write_with_subfolders(set: &Set, into: &Path) -> Result<Vec<PathBuf>> {
+fn write_with_subfolders(loaded: &LoadedCluster, set: &Set, into: &Path) -> Result<Vec<PathBuf>> {
     for name in set.names() {
         let path = into.join(name);
         let parent = path.parent().unwrap_or(into);
         fs::create_dir_all(parent).failed_to(format!("create {}", parent.display()))?;
     }
 
-    gitignore::cover_keys(into, set.keys()).failed_to("write .gitignore")?;
+    // `into` can be above the cluster's folder, and outside its repository.
+    for key in set.keys() {
+        let path = real_path(into).join(key);
+        let (folder, name) = ignore::place(loaded, &path);
+        gitignore::cover_keys(folder, [name.as_str()]).failed_to("write .gitignore")?;
+    }
     set.write_set(into).failed_to("write the certificates")
 }
 

@@ -10,6 +10,7 @@ use super::{
     Result,
     cluster_file::{ClusterFileError, LoadedCluster},
     copied_folder,
+    keys::ignore::KeyPlaces,
 };
 use crate::{
     cluster::{
@@ -32,6 +33,7 @@ use crate::{
 struct StoredLock {
     cluster_file: PathBuf,
     owner: LockOwner,
+    key_places: KeyPlaces,
     content: Mutex<Option<ClusterLock>>,
 }
 
@@ -46,6 +48,7 @@ pub(crate) fn open(loaded: &LoadedCluster) -> Result<Option<Arc<dyn LockFile>>> 
     Ok(Some(Arc::new(StoredLock {
         cluster_file: loaded.file.clone(),
         owner: LockOwner::from(&*loaded.cluster),
+        key_places: KeyPlaces::of(loaded),
         content: Mutex::new(lock),
     })))
 }
@@ -165,6 +168,10 @@ impl LockFile for StoredLock {
         }
         *content = new;
 
+        // The first lock makes the folder worth committing, with any keys that the user has brought.
+        if content.is_some() {
+            self.key_places.cover();
+        }
         match cluster_lock::write(&self.cluster_file, content.as_ref()) {
             // Someone else has removed the file.
             Err(error) if content.is_none() && error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -207,6 +214,7 @@ mod tests {
         StoredLock {
             cluster_file: dir.join("cluster.toml"),
             owner: LockOwner::from(&lab()),
+            key_places: KeyPlaces::default(),
             content: Mutex::new(Some(lock)),
         }
     }

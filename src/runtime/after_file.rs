@@ -16,9 +16,15 @@ pub(crate) const NAME: &str = "backup-after";
 
 /// Saves `command` as [`NAME`] in `dir`, for this user alone.
 pub(crate) fn save(dir: &Path, command: &AfterCommand) -> io::Result<()> {
-    gitignore::append(dir, "The backup command", [format!("{NAME}*").as_str()])?;
+    ignore(dir, NAME)?;
     let text = format!("{}\n", command.reveal());
     atomic_file::write_with_mode(&dir.join(NAME), text.as_bytes(), 0o600)
+}
+
+/// Keeps the file `name` in `dir`, and an editor's copies of it, out of git.
+pub(crate) fn ignore(dir: &Path, name: &str) -> io::Result<()> {
+    let patterns = [name.to_owned(), format!("{name}.*"), format!("{name}~")];
+    gitignore::append(dir, "The backup command", patterns.iter().map(String::as_str))
 }
 
 /// # Errors
