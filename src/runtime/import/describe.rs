@@ -268,13 +268,30 @@ impl Discovery {
 
     /// The file describes what runs, so without quorate's timers its schedule is `none`.
     fn set_schedule(&mut self, all_facts: &[&Facts]) {
-        let installed = all_facts.iter().find_map(|facts| facts.backup_schedule.as_ref());
-        self.etcd.backup = installed.map(schedule::policy_of);
+        let timers = all_facts.iter().filter_map(|facts| {
+            let serial = facts.applied.as_ref().map(|file| file.serial);
+            Some((serial, schedule::policy_of(facts.backup_schedule.as_ref()?)))
+        });
+        let timers: Vec<_> = timers.collect();
+        let count = |policy| timers.iter().filter(|(_, other)| other == policy).count();
+
+        // A node that has lost its command must not end the others' off-site copies.
+        let chosen = timers
+            .iter()
+            .max_by_key(|(serial, policy)| (policy.after.is_some(), *serial, count(policy)));
+        self.etcd.backup = chosen.map(|(_, policy)| policy.clone());
+        if chosen.is_some_and(|(_, policy)| count(policy) < timers.len()) {
+            self.notes.push(
+                "The nodes' backup settings differ. The file has the newest or most common ones, \
+                 which the next `up` gives to all nodes."
+                    .to_owned(),
+            );
+        }
         if self.after_command().is_some() {
             self.etcd.after_file = Some(after_file::NAME.into());
             self.notes.push(format!(
-                "The command in `after` may have a password, so it is in the file {}, which git \
-                 ignores.",
+                "The command in `after` may have a password, so it goes into the file {}, which \
+                 git ignores.",
                 after_file::NAME
             ));
         }

@@ -39,6 +39,8 @@ pub enum ImportError {
     Unsupported(String),
     #[error("{} already exists; choose another folder. If it is this cluster's and only lacks keys, run `quorate status --copy-keys` there", .0.display())]
     Exists(PathBuf),
+    #[error("{} has another command than the nodes; move that file away, and import again", .0.display())]
+    OtherCommand(PathBuf),
     #[error(transparent)]
     Certificates(#[from] WriteError),
     #[error("{}: {error}", path.display())]

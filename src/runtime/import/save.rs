@@ -52,7 +52,7 @@ pub fn save(
         && after_path.exists()
         && after_file::read(&after_path).map_err(failed(&after_path))? != *command
     {
-        return Err(ImportError::Exists(after_path));
+        return Err(ImportError::OtherCommand(after_path));
     }
 
     let set = match key_connector {

@@ -4,11 +4,15 @@ use std::{fs, path::Path};
 
 use super::{describe::*, *};
 use crate::{
-    cluster::{ClusterId, EtcdVersion, Login, MemberId, file},
+    cluster::{ClusterId, Digest, EtcdVersion, Login, MemberId, file},
     logic::{
         plan::Access,
         spec::Spec,
-        survey::{Answer, process::Process},
+        survey::{
+            Answer,
+            process::Process,
+            records::{FileVersion, InstalledSchedule},
+        },
     },
     pki::{Authority, Subject},
     runtime::history::cluster_lock,
@@ -107,6 +111,29 @@ fn set_pem(node: &mut Node, setting: &'static str, pem: &str) {
 fn keys(found: &Discovery) -> Vec<String> {
     let key = |key: &RemoteKey| format!("{}:{} {}", key.member.name, key.path, key.files[1]);
     found.keys.iter().map(key).collect()
+}
+
+#[test]
+fn of_different_backup_commands_the_newest_or_most_common_one_is_imported() {
+    for (nodes, expected) in [
+        ([(1, "a"), (1, "a"), (1, "a")], "a"),
+        ([(1, ""), (1, ""), (1, "a")], "a"),
+        ([(1, "old"), (1, "a"), (1, "a")], "a"),
+        ([(1, "a"), (1, "a"), (1, "old")], "a"),
+        ([(1, "old"), (2, "a"), (1, "old")], "a"),
+    ] {
+        let found = import(|n, node| {
+            let (serial, command) = nodes[usize::try_from(n).unwrap() - 1];
+            let facts = &mut node.survey.as_mut().unwrap().facts;
+            let header = "schedule=daily keep=7 prefix=/var/backups/etcd/prod_";
+            facts.backup_schedule = InstalledSchedule::parse(header, command, 0);
+            facts.applied = Some(FileVersion { serial, digest: Digest::of(b"") });
+        });
+        let found = found.unwrap();
+        assert_eq!(found.after_command().unwrap().reveal(), expected, "{nodes:?}");
+        let differ = nodes.iter().any(|(_, command)| *command != expected);
+        assert_eq!(found.notes.concat().contains("backup settings differ"), differ, "{nodes:?}");
+    }
 }
 
 #[test]

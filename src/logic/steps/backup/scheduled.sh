@@ -53,7 +53,7 @@ this_cluster() {
 # Sets $problem if the command fails. Its output may contain credentials, so it goes only to the journal.
 run_after() {
   # Some shells quote the line with a syntax error.
-  sh -n "$after_file" 2>/dev/null || { problem="the command in 'after' is missing, or has a syntax error"; return; }
+  sh -n "$after_file" 2>/dev/null || { problem="the command in 'after' has a syntax error, or is missing; 'quorate up' installs it again"; return; }
   if [ -n "$gets_copy" ]; then
     copies=${file%/*}/.copy-$(uname -n)
     backup_copy=$copies/${file##*/}
