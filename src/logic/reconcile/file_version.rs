@@ -5,7 +5,10 @@
 //! value that a later run has replaced is an undo. Any other value is new, so a CI pipeline that
 //! never commits its lock can still make changes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::Path,
+};
 
 use super::Inputs;
 use crate::{
@@ -233,11 +236,22 @@ pub(super) fn undone(
     }
     let seen = inputs.known.and_then(|lock| lock.file.as_ref());
     let history = ChangeHistory::of(surveys);
+    // `git pull` brings the newest lock, but not the file that `after_file` names.
+    let seen_for = |difference| seen.filter(|_| after_file_of(difference, surveys).is_none());
     differences
         .iter()
-        .filter(|difference| history.is_undone_by(seen, difference))
+        .filter(|difference| history.is_undone_by(seen_for(difference), difference))
         .cloned()
         .collect()
+}
+
+/// The file that `after_file` names, if `difference` is about the command in it.
+pub(super) fn after_file_of<'a>(
+    difference: &Difference,
+    surveys: &'a BTreeMap<MemberName, SurveyedNode>,
+) -> Option<&'a Path> {
+    let is_after = matches!(&difference.subject, Subject::BackupSetting { key } if key == "after");
+    surveys.values().next()?.inputs.etcd.after_file.as_deref().filter(|_| is_after)
 }
 
 fn newest(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Option<&FileVersion> {
@@ -263,5 +277,6 @@ pub(super) fn is_older(
     let seen = inputs.known.and_then(|lock| lock.file.as_ref());
     inputs.keeps_lock
         && !inputs.request.consents.accept_older_file
-        && ChangeHistory::of(surveys).outdates(seen, inputs.digest, differences)
+        && (ChangeHistory::of(surveys).outdates(seen, inputs.digest, differences)
+            || !undone(inputs, surveys, differences).is_empty())
 }

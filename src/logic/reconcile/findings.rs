@@ -27,7 +27,8 @@ use crate::{
             self, ChangeKind, MemberEntry, NodeIndex, Plan, Reason, ResolvedRequest, Situation,
             voters,
         },
-        script::quote,
+        record::change::Difference,
+        script::{layout::BACKUP_AFTER, quote},
         steps::{ExistingCluster, Role, SurveyedNode, verify::measurement::unstarted_learner},
         survey::{Facts, facts::Tls},
     },
@@ -277,11 +278,7 @@ fn detailed_reason(
         Reason::NoTls if !surveys.values().any(|node| node.facts.lacks_tls()) => {
             Some(found(Key::NO_TLS_PARTIAL, None, values!()))
         }
-        Reason::OlderFile => {
-            let evidence =
-                assessment.undone.iter().map(|undo| format!("it would undo a change: {undo}"));
-            Some(refusal(cluster, reason).with_evidence(evidence.collect()))
-        }
+        Reason::OlderFile => Some(older_file(cluster, &assessment.undone, surveys)),
         Reason::TooFewHealthy { healthy, needed } => too_few_healthy(assessment, healthy, needed),
         Reason::RestoreInterrupted | Reason::NoCluster => None,
         _ if inputs.request.operation.snapshot().is_some() => None,
@@ -291,6 +288,20 @@ fn detailed_reason(
         }
         _ => None,
     }
+}
+
+/// Refuses a folder that would bring back the `undone` values.
+fn older_file(cluster: &Cluster, undone: &[Difference], surveys: &Surveys) -> Diagnosis {
+    let mut files = undone.iter().map(|undo| file_version::after_file_of(undo, surveys));
+    let finding = match files.all_equal_value() {
+        Ok(Some(file)) => {
+            let values = values!(file = file.display(), node_file = BACKUP_AFTER);
+            found(Key::OLDER_FILE_AFTER_FILE, None, values)
+        }
+        _ => refusal(cluster, Reason::OlderFile),
+    };
+    let evidence = undone.iter().map(|undo| format!("it would undo a change: {undo}"));
+    finding.with_evidence(evidence.collect())
 }
 
 /// Names the voters that are down; `None` if none is known to be.
