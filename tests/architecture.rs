@@ -1,6 +1,5 @@
 //! Rules for the source that the compiler cannot check: layers, pages, portability, and the files
 //! of the crate.
-#![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
 
 use std::{
     collections::{BTreeMap, BTreeSet},

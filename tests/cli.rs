@@ -1,5 +1,4 @@
 //! End-to-end tests of the commands that need no machines.
-#![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
 
 #[path = "cli/habits.rs"]
 mod habits;

@@ -1,9 +1,4 @@
 //! The documentation, compared with the program: commands, links, cluster files, figures.
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "helpers of tests, which clippy does not see as tests"
-)]
 
 // rustfmt needs the path.
 #[path = "shared"]

@@ -1,7 +1,5 @@
 //! Runs shellcheck on node scripts as they are sent. Only there do their variables have values.
 
-#![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
-
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,

@@ -1,9 +1,5 @@
 //! The life cycle of practice machines, from building the image to deleting them.
-#![expect(
-    clippy::expect_used,
-    clippy::print_stdout,
-    reason = "clippy does not treat test helpers as tests"
-)]
+#![expect(clippy::print_stdout, reason = "clippy does not treat test helpers as tests")]
 
 #[path = "shared/isolation.rs"]
 mod isolation;

@@ -1,7 +1,6 @@
 //! How `scripts/test` counts, keeps results, and provides the older build.
 //!
 //! The scripts run in a temporary folder, with real git and a stand-in for cargo.
-#![expect(clippy::unwrap_used, reason = "helpers that clippy does not see as tests")]
 
 use std::{
     env, fs,

@@ -70,7 +70,7 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
         started_at: "2026-01-01T00:00:00Z".to_owned(),
         started_unix: i64::try_from(now().as_secs())?,
     };
-    let said = env::var_os(COUNT_FILE_VAR).map(PathBuf::from).unwrap_or_default();
+    let said = env::var_os(COUNT_FILE_VAR).map_or_default(PathBuf::from);
     let run = engine::start(config, Arc::new(FakeConnector { count_file: said }))?;
     let (_prompter, questions) = terminal::prompter();
     let (events, arriving) = channel();
@@ -143,7 +143,7 @@ impl Host for FakeHost {
             let stdout_of = |nth| if nth == at { survey.clone() } else { String::new() };
             return Ok((0..calls.len()).map(|nth| answer(0, stdout_of(nth))).collect());
         }
-        let first = calls.first().map(text).unwrap_or_default();
+        let first = calls.first().map_or_default(text);
         // A change is batched with its probe.
         let changes = calls.len() == 2;
         if let Some(said) =

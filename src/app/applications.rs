@@ -70,7 +70,7 @@ pub(crate) enum ApplicationError {
     #[error(
         "nothing was written: no certificate for {client}: {error}{}{}",
         ca_key::advice_for_own(error, cluster).unwrap_or_else(|| key_advice(client, folder, error)),
-        members_pair.as_ref().map(|pair| sharing_advice(client, folder, pair)).unwrap_or_default()
+        members_pair.as_ref().map_or_default(|pair| sharing_advice(client, folder, pair))
     )]
     NoCertificate {
         client: Client,

@@ -127,7 +127,7 @@ fn locate(argument: Option<&str>) -> Result<(PathBuf, Option<String>)> {
         None if local_file.exists() => (local_file, None),
         None => {
             let similar = near_match(&local_file);
-            let hint = similar.as_deref().map(rename_hint).unwrap_or_default();
+            let hint = similar.as_deref().map_or_default(rename_hint);
             let not_found =
                 similar.map_or(ClusterFileError::NoDefault, ClusterFileError::MisnamedDefault);
             let file = practice_file().ok_or(not_found)?;

@@ -390,7 +390,7 @@ mod tests {
         let upgrade = |version, source: &str| {
             pending.run(job(&file, Edit::Release { version, source })).unwrap();
             pending.write().unwrap();
-            assert!(pending.load().unwrap().etcd.source == source.parse().unwrap());
+            assert_eq!(pending.load().unwrap().etcd.source, source.parse().unwrap());
             fs::read_to_string(&file).unwrap()
         };
 
@@ -413,7 +413,7 @@ mod tests {
         assert!(pending.write().unwrap_err().to_string().contains("was changed after"));
         assert_eq!(pending.load().unwrap().cluster.members.len(), 5);
         pending.write().unwrap();
-        assert!(files(&dir) == before);
+        assert_eq!(files(&dir), before);
     }
 
     #[test]

@@ -93,7 +93,7 @@ impl PendingImport {
 
     pub(crate) fn summary(&self) -> FoundCluster {
         let Discovery { cluster, running, keys, notes, .. } = &self.found;
-        let version = running.version.map(|version| format!(" {version}")).unwrap_or_default();
+        let version = running.version.map_or_default(|version| format!(" {version}"));
         let mut members = cluster.members.iter().map(|m| format!("{} ({})", m.name, m.address));
         let keys = match keys.as_slice() {
             [] => None,

@@ -7,7 +7,7 @@ use std::{
     thread,
 };
 
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 
 use super::{
     certificates::{expiry_warning, served},
@@ -134,7 +134,7 @@ fn read_records(listed: &ListedCluster) -> (ClusterSummary, Option<LiveQuery>) {
     let may_be_up = run.as_ref().is_some_and(|run| is_unfinished(run) && !run.went);
 
     let loaded = find_file(&listed.file).ok();
-    let recorded = recorded_status(listed, run.as_ref(), loaded.as_ref(), &Zoned::now());
+    let recorded = recorded_status(listed, run.as_ref(), loaded.as_ref(), &ZonedDateTime::now());
     // Any member that answers is the student's own.
     if !recorded.is_switched_off && loaded.as_ref().is_some_and(is_in_exam) {
         let in_exam = recorded.with_verdict(Verdict::Look, "exam in progress");
@@ -260,7 +260,7 @@ fn recorded_status(
     listed: &ListedCluster,
     run: Option<&RunView>,
     loaded: Option<&LoadedCluster>,
-    now: &Zoned,
+    now: &ZonedDateTime,
 ) -> ClusterSummary {
     let mut cluster = summarize_run(listed, run, now);
     let Some(loaded) = loaded else { return cluster.with_verdict(Verdict::Look, UNREADABLE) };
@@ -286,12 +286,15 @@ fn recorded_status(
 }
 
 /// Summarizes a cluster from its last run alone.
-fn summarize_run(listed: &ListedCluster, run: Option<&RunView>, now: &Zoned) -> ClusterSummary {
+fn summarize_run(
+    listed: &ListedCluster,
+    run: Option<&RunView>,
+    now: &ZonedDateTime,
+) -> ClusterSummary {
     let started = run.and_then(|run| run.started.as_ref());
     let time_label = started
         .and_then(|started| started.at.parse::<Timestamp>().ok())
-        .map(|timestamp| relative_time(timestamp, now))
-        .unwrap_or_default();
+        .map_or_default(|timestamp| relative_time(timestamp, now));
 
     let summary = match run {
         Some(run) => describe_outcome(run),
@@ -374,7 +377,7 @@ mod tests {
     #[test]
     fn after_a_reset_the_cluster_opens_as_a_new_setup() {
         let listed = ListedCluster::new("lab".parse().unwrap(), "/gone/cluster.toml".into());
-        let now = Timestamp::UNIX_EPOCH.to_zoned(jiff::tz::TimeZone::UTC);
+        let now = Timestamp::UNIX_EPOCH.to_zoned_datetime(jiff::tz::TimeZone::UTC);
         let opens_setup = |run: RunView| summarize_run(&listed, Some(&run), &now).unfinished;
 
         assert!(opens_setup(run(Intent::Reset, true, Some(Ended::Well))));

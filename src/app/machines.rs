@@ -54,7 +54,7 @@ pub(crate) enum BuildEvent {
 
 /// Returns the members whose practice machines are switched off.
 pub(crate) fn switched_off(loaded: &LoadedCluster) -> Vec<MemberName> {
-    lab_dir(loaded).map(practice::switched_off).unwrap_or_default()
+    lab_dir(loaded).map_or_default(practice::switched_off)
 }
 
 pub(super) fn lab_dir(loaded: &LoadedCluster) -> Option<&Path> {

@@ -86,5 +86,5 @@ fn newcomers(loaded: &LoadedCluster) -> Vec<&Member> {
 
 /// The run reports a lock that is unreadable.
 fn locked_members(loaded: &LoadedCluster) -> Vec<LockedMember> {
-    cluster_lock::read(&loaded.file).ok().flatten().map(|lock| lock.members).unwrap_or_default()
+    cluster_lock::read(&loaded.file).ok().flatten().map_or_default(|lock| lock.members)
 }

@@ -194,7 +194,7 @@ fn query_with_warning_days(
     // The user may have opened logins that the first attempt left out.
     let reports =
         if ssh.has_prompted() || has_other_members { start_reports(loaded) } else { reports };
-    let mut reports = reports.map(|pending| pending.finish(&status)).unwrap_or_default();
+    let mut reports = reports.map_or_default(|pending| pending.finish(&status));
 
     let backups = if has_other_members { Ok(list_backups(loaded)) } else { backups };
     let backups =
@@ -204,9 +204,7 @@ fn query_with_warning_days(
     let mut backups = complete_backups(loaded, backups, &reports, &ssh, can_prompt);
     // So may the questions for the backups.
     if can_prompt && ssh.has_prompted() {
-        reports.extend(
-            start_reports(loaded).map(|pending| pending.finish(&status)).unwrap_or_default(),
-        );
+        reports.extend(start_reports(loaded).map_or_default(|pending| pending.finish(&status)));
     }
     notes.extend(unseen_disks(loaded, &status, &reports));
     notes.extend(status.unconfirmed_outage_note());

@@ -200,7 +200,7 @@ fn exists(path: &Path) -> bool {
 /// An unused name for an old file: its own, with the time added.
 pub(crate) fn dated_path(path: &Path) -> io::Result<PathBuf> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let now = jiff::Zoned::now();
+    let now = jiff::ZonedDateTime::now();
     let date = local_time(now.timestamp(), now.offset(), TimeStyle::FileSuffix);
 
     let suffixes = (1..100).map(|n| if n == 1 { String::new() } else { format!("-{n}") });

@@ -1,6 +1,6 @@
 //! Formats times, durations and sizes. Pure.
 
-use jiff::{Timestamp, Zoned, tz::Offset};
+use jiff::{Timestamp, ZonedDateTime, tz::Offset};
 
 const MINUTE_SECS: u64 = 60;
 const HOUR_SECS: u64 = 60 * MINUTE_SECS;
@@ -52,7 +52,7 @@ pub fn utc_time(time: Timestamp, style: TimeStyle) -> String {
 }
 
 /// Formats a time as `today 16:40`, `yesterday 16:40`, `21 May` or `21 May 2025`.
-pub fn relative_time(time: Timestamp, now: &Zoned) -> String {
+pub fn relative_time(time: Timestamp, now: &ZonedDateTime) -> String {
     let offset = now.time_zone().to_offset(time);
     let date = offset.to_datetime(time).date();
     let today = now.date();
@@ -181,7 +181,7 @@ mod tests {
     #[test]
     fn dates_are_formatted_relative_to_today() {
         let noon: Timestamp = "2026-11-22T12:00:00Z".parse().unwrap();
-        let now = noon.to_zoned(jiff::tz::TimeZone::UTC);
+        let now = noon.to_zoned_datetime(jiff::tz::TimeZone::UTC);
         for (timestamp, message) in [
             ("2026-11-22T09:05:00Z", "today 09:05"),
             ("2026-11-21T16:40:00Z", "yesterday 16:40"),

@@ -110,7 +110,7 @@ impl Client {
     }
 
     fn suffix(&self) -> String {
-        self.name.as_ref().map(|name| format!("-{name}")).unwrap_or_default()
+        self.name.as_ref().map_or_default(|name| format!("-{name}"))
     }
 
     pub(crate) fn profile(&self) -> &'static Profile {
@@ -166,7 +166,7 @@ impl Client {
 
     /// The command that writes or renews this client's files. `cluster` is quoted for a shell.
     pub fn command(&self, cluster: &str) -> String {
-        let name = self.name.as_ref().map(|name| format!(" --name {name}")).unwrap_or_default();
+        let name = self.name.as_ref().map_or_default(|name| format!(" --name {name}"));
         format!("quorate connect {} {cluster}{name}", self.kind.id())
     }
 }

@@ -166,8 +166,7 @@ impl Inputs<'_> {
         } else {
             Some(FileVersion::with_newest_serial(self, surveys))
         };
-        let client_listeners =
-            self.known.map(|lock| lock.remaining_listeners(surveys)).unwrap_or_default();
+        let client_listeners = self.known.map_or_default(|lock| lock.remaining_listeners(surveys));
         let mut tls = surveys.values().filter_map(|node| node.facts.tls());
         let accepts_old_ca = self.applications.iter().any(|client| client.kept_ca.is_some())
             || tls.any(|tls| tls.trust == Trust::Both);

@@ -189,7 +189,7 @@ impl Status {
     pub(crate) fn member_list(&self) -> &[KnownMember] {
         let seen = self.members.iter().filter_map(|member| member.response.as_ref().ok());
         let newest = seen.max_by_key(|seen| (seen.reads, seen.knows.len()));
-        newest.map(|seen| seen.knows.as_slice()).unwrap_or_default()
+        newest.map_or_default(|seen| seen.knows.as_slice())
     }
 
     /// For each member that is not up and has no cause yet, uses the finding about its slow machine

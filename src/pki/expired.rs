@@ -58,6 +58,6 @@ mod tests {
         let pem = expired_certificate(&cluster, member, now).unwrap();
         let new = X509::from_pem(pem.as_bytes()).unwrap();
         assert!(new.public_key().unwrap().public_eq(&old.public_key().unwrap()));
-        assert!(*new.not_after() == *Asn1Time::from_unix(now - 60).unwrap());
+        assert_eq!(*new.not_after(), *Asn1Time::from_unix(now - 60).unwrap());
     }
 }

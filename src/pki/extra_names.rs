@@ -39,7 +39,7 @@ pub(crate) fn missing_in<'a>(cert_pem: &[u8], names: &'a [ExtraName]) -> Vec<&'a
 pub(crate) fn lost(old_pem: &[u8], new_pem: &[u8]) -> Vec<String> {
     let names = |cert_pem| {
         let leaf = pem::certificates(cert_pem).into_iter().flatten().next();
-        leaf.as_ref().map(describe::names).unwrap_or_default()
+        leaf.as_ref().map_or_default(describe::names)
     };
     let old = names(old_pem);
     let new = names(new_pem);

@@ -339,7 +339,7 @@ mod tests {
         let client = authority().issue_client("operator", later, Validity::default());
         for pair in [member, client] {
             let cert = X509::from_pem(&pair.unwrap().cert_pem).unwrap();
-            assert!(*cert.not_after() == *authority().cert.not_after());
+            assert_eq!(*cert.not_after(), *authority().cert.not_after());
         }
     }
 
@@ -350,9 +350,9 @@ mod tests {
             X509::from_pem(&pair.cert_pem).unwrap()
         };
         let at = |unix| Asn1Time::from_unix(unix).unwrap();
-        assert!(*cert(10).not_before() == *at(NOW - 300));
-        assert!(*cert(10).not_after() == *at(NOW + 10 * 86_400));
-        assert!(*cert(9999).not_after() == *at(NOW + 3650 * 86_400));
+        assert_eq!(*cert(10).not_before(), *at(NOW - 300));
+        assert_eq!(*cert(10).not_after(), *at(NOW + 10 * 86_400));
+        assert_eq!(*cert(9999).not_after(), *at(NOW + 3650 * 86_400));
         assert_ne!(
             cert(1).serial_number().to_bn().unwrap(),
             cert(1).serial_number().to_bn().unwrap()

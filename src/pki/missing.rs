@@ -80,7 +80,7 @@ impl Owner<'_> {
         match self {
             Self::Members(name, members) => {
                 let mut subject = subject(common_name.unwrap_or(name), members);
-                let mut extra = old.map(describe::names).unwrap_or_default();
+                let mut extra = old.map_or_default(describe::names);
                 extra.dns.retain(|dns| !subject.dns.contains(dns));
                 extra.ips.retain(|ip| !subject.ips.contains(ip));
                 subject.dns.extend(extra.dns);

@@ -32,6 +32,6 @@ impl From<u32> for Validity {
 /// The value of `--days`.
 impl From<Option<u32>> for Validity {
     fn from(days: Option<u32>) -> Self {
-        days.map(Self::Days).unwrap_or_default()
+        days.map_or_default(Self::Days)
     }
 }

@@ -232,7 +232,7 @@ fn run_once(
     let continues_lab = config.lab.is_some() && config.intent != Intent::Reset;
     let earlier_runs =
         if continues_lab { earlier_lab_runs(&config, claim.log_path()) } else { Vec::new() };
-    let course = config.lab.as_ref().map(|lab| lab.course).unwrap_or_default();
+    let course = config.lab.as_ref().map_or_default(|lab| lab.course);
     let mut student = LabState::after(course, &earlier_runs);
     student.opens_drill = opens_drill;
     if let Some(lab) = &mut config.lab {

@@ -7,8 +7,6 @@
 //! 7119d78.
 #![expect(
     deprecated,
-    clippy::unwrap_used,
-    clippy::panic,
     clippy::type_complexity,
     reason = "old names; helpers that clippy does not see as tests; signatures in full"
 )]

@@ -157,5 +157,5 @@ fn without_any_editing_each_chapter_has_a_caption_and_a_drill_ends_on_its_result
 #[test]
 fn the_demos_exported_captions_show_what_the_demo_shows() {
     let (_file, own) = captions(&export("demo", "talk.toml", &[]));
-    assert!(export("demo", "a.cast", &[&own]) == export("demo", "a.cast", &[]));
+    assert_eq!(export("demo", "a.cast", &[&own]), export("demo", "a.cast", &[]));
 }

@@ -1,7 +1,5 @@
 //! Tests of exported runs, also in third-party players and a browser.
 
-#![expect(clippy::expect_used, reason = "clippy does not treat test helpers as tests")]
-
 mod browser;
 mod cutting;
 mod images;

@@ -8,7 +8,7 @@ use super::{HEALTHY, NO_PACKAGES, events, exported, last_screen, read, rows};
 use crate::shared::session::Session;
 
 fn lines(screen: &avt::Terminal) -> Vec<String> {
-    let lines = screen.screen().visible_lines();
+    let lines = screen.screen().visible_rows();
     lines.map(|line| line.text().trim_end().to_owned()).collect()
 }
 

@@ -86,7 +86,7 @@ fn compare(listing: &Value, Inventory { text, etcd_group, .. }: &Inventory) -> b
     }
 
     let row = |machine: &Machine| Row {
-        address: machine.address.map(String::from).unwrap_or_default(),
+        address: machine.address.map_or_default(String::from),
         login: login(machine),
         key: machine.login.identity.clone(),
     };

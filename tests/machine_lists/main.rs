@@ -1,5 +1,4 @@
 //! Tests typed and pasted machines, also against the programs whose formats they have.
-#![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
 
 mod ansible;
 mod examples;

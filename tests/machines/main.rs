@@ -6,8 +6,6 @@
 //! `speed.rs` describes how the same program runs as a benchmark.
 
 #![expect(
-    clippy::expect_used,
-    clippy::panic,
     clippy::print_stdout,
     reason = "tests without the usual harness, which clippy does not see as tests"
 )]
@@ -234,7 +232,6 @@ mod upgrade {
 
 #[path = "../simulation"]
 mod simulation {
-    #[expect(clippy::unwrap_used, reason = "as above")]
     #[allow(dead_code, reason = "the program `simulation` uses all of it")]
     pub(crate) mod model;
 }
@@ -244,9 +241,7 @@ mod shared {
     pub(crate) mod command_rows;
     pub(crate) mod commands;
     pub(crate) mod hostile;
-    #[expect(clippy::unwrap_used, reason = "as above")]
     pub(crate) mod link;
-    #[expect(clippy::unwrap_used, reason = "as above")]
     pub(crate) mod port;
     pub(crate) mod session;
 }

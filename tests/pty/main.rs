@@ -1,7 +1,5 @@
 //! Tests of the screen in a real pty. However the program exits, it must restore the terminal.
 
-#![expect(clippy::expect_used, reason = "clippy does not treat test helpers as tests")]
-
 mod delete;
 mod hostile;
 mod mouse;

@@ -1,6 +1,5 @@
 //! Snapshots of whole screens, rendered from run logs at common terminal sizes.
 
-#![expect(clippy::expect_used, reason = "clippy does not treat test helpers as tests")]
 #![expect(clippy::large_stack_arrays, reason = "a table of a few models fits any thread's stack")]
 
 mod cluster;

@@ -1,5 +1,4 @@
 //! Extracts the example commands from the documentation.
-#![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
 
 use std::{fs, path::Path};
 

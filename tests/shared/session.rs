@@ -325,5 +325,5 @@ impl Drop for Session {
 }
 
 pub(crate) fn visible_text(terminal: &avt::Terminal) -> String {
-    terminal.screen().visible_lines().map(|line| line.text() + "\n").collect()
+    terminal.screen().visible_rows().map(|line| line.text() + "\n").collect()
 }

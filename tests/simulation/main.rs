@@ -3,7 +3,6 @@
 //!
 //! A failure tells its history, and names its seed. `QUORATE_SEED=7` runs only that one.
 //! `QUORATE_FULL_SWEEPS=1` runs the full sample, and `QUORATE_SEEDS=5000..90000` any other.
-#![expect(clippy::unwrap_used, reason = "helpers of tests, which clippy does not see as tests")]
 
 mod model;
 #[path = "../shared/sweep.rs"]

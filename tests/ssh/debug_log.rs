@@ -66,7 +66,7 @@ fn the_log_names_the_refused_key_and_the_offered_methods() {
 
     let log = log_of("subprocess_with_a_refused_key", &server, &format!("IdentityFile {missing}"));
 
-    let host_key = ssh_key::PublicKey::read_openssh_file(&server.file("host_key.pub")).unwrap();
+    let host_key = ssh_key::PublicKey::read_openssh_file(server.file("host_key.pub")).unwrap();
     let fingerprint = host_key.fingerprint(ssh_key::HashAlg::Sha256);
     assert_in_order(
         &log,

@@ -2,13 +2,6 @@
 //!
 //! Needs root, and `scripts/packages sshd`. Some scenarios return a time, for `benches/ssh.rs`.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "clippy does not treat test helpers as tests"
-)]
-
 mod agent;
 mod at_once;
 mod debug_log;

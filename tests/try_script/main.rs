@@ -1,6 +1,5 @@
 //! What `scripts/try`, `scripts/install` and the gate do on computers that the tests on machines do
 //! not have. The scripts run with stand-ins for `uname`, cargo, apt and the container engines.
-#![expect(clippy::unwrap_used, reason = "helpers that clippy does not see as tests")]
 
 mod apt;
 mod build;
@@ -12,11 +11,7 @@ mod phases;
 
 #[path = "../shared"]
 mod shared {
-    #[expect(
-        dead_code,
-        clippy::expect_used,
-        reason = "each test program uses a part of the driver"
-    )]
+    #[expect(dead_code, reason = "each test program uses a part of the driver")]
     pub(crate) mod session;
 }
 

@@ -33,7 +33,7 @@ impl Claim {
         earlier_log: Option<RunLog>,
     ) -> Result<Self> {
         let name = &loaded.cluster.name;
-        let state_path = state_dir().map(|dir| dir.display().to_string()).unwrap_or_default();
+        let state_path = state_dir().map_or_default(|dir| dir.display().to_string());
         known::remember(name, &loaded.file).failed_to(format!(
             "save the cluster in {state_path}; use {STATE_DIR_ENV} to choose another folder"
         ))?;

@@ -101,7 +101,7 @@ fn print_list(global: &GlobalArgs, cluster: &str, status: &BackupStatus) -> Resu
     } else {
         writeln!(out, "{:>8}  {:>7}  FILE", "AGE", "SIZE")?;
         for backup in &status.backups {
-            let note = backup.caveat().map(|caveat| format!("  ({caveat})")).unwrap_or_default();
+            let note = backup.caveat().map_or_default(|caveat| format!("  ({caveat})"));
             let age = age(now.saturating_sub(backup.taken_unix));
             writeln!(out, "{age:>8}  {:>7}  {}{note}", bytes(backup.bytes), backup.location())?;
         }

@@ -289,7 +289,7 @@ fn render_svg(
     args: &ExportArgs,
     options: &RenderOptions,
 ) -> Result<String> {
-    let title = start_event(&run.events).map(title).unwrap_or_default();
+    let title = start_event(&run.events).map_or_default(title);
     if !args.animate {
         return Ok(svg::still(&still, &title));
     }

@@ -134,7 +134,7 @@ impl<'a> Table<'a> {
                 };
                 value.as_array()?.iter().map(text).collect()
             })?;
-        Ok(found.map(|found| found.value).unwrap_or_default())
+        Ok(found.map_or_default(|found| found.value))
     }
 
     pub(super) fn integer(&self, key: &'static str) -> Result<Option<Located<i64>>, FileError> {

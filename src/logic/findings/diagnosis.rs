@@ -290,7 +290,7 @@ impl Diagnosis {
     pub fn with_remedy_of(self, key: Key) -> Self {
         let key = key.as_str();
         let node = self.lead.as_ref().map(|lead| &lead.node).or(self.node.as_ref());
-        let kinds = catalog::lookup(key, true).map(|entry| entry.fixes).unwrap_or_default();
+        let kinds = catalog::lookup(key, true).map_or_default(|entry| entry.fixes);
         let named_fixes = resolve(kinds, node, &self.values);
         Self { remedy_key: Some(key.to_owned()), named_fixes, ..self }
     }

@@ -88,8 +88,8 @@ fn describe_member(inventory: &Inventory, name: &str) -> Result<DescribedHost, S
 
 fn proxy_jump(bastion: &DescribedHost) -> String {
     let login = &bastion.target.login;
-    let user = login.user.as_ref().map(|user| format!("{user}@")).unwrap_or_default();
-    let port = login.port.map(|port| format!(":{port}")).unwrap_or_default();
+    let user = login.user.as_ref().map_or_default(|user| format!("{user}@"));
+    let port = login.port.map_or_default(|port| format!(":{port}"));
     let host = bastion.destination();
     if host.contains(':') { format!("{user}[{host}]{port}") } else { format!("{user}{host}{port}") }
 }

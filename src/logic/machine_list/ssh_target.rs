@@ -111,7 +111,7 @@ impl SshTarget {
     /// The shortest text that [`Self::parse`] reads as this login at `host`.
     pub(super) fn arguments(&self, host: &str) -> String {
         let Login { user, port, identity, known_hosts } = &self.login;
-        let user = user.as_ref().map(|user| format!("{}@", quote(user))).unwrap_or_default();
+        let user = user.as_ref().map_or_default(|user| format!("{}@", quote(user)));
         let mut words = vec![match *port {
             None => format!("{user}{host}"),
             Some(port) if is_etcd_port(port) || host.contains(':') => {

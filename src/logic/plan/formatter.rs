@@ -30,7 +30,7 @@ impl<'a> PlanFormatter<'a> {
     /// Describes a change in one line.
     pub fn describe_change(&self, change: &Change) -> String {
         let nodes = change.nodes.iter().map(|index| self.name(*index)).join(", ");
-        let member = change.about.map(|id| id.to_string()).unwrap_or_default();
+        let member = change.about.map_or_default(|id| id.to_string());
 
         match change.kind {
             ChangeKind::SetUp => format!("Set up a new cluster on {nodes}"),

@@ -393,7 +393,7 @@ fn member_finding(member: &Member, facts: &Facts, role: Role, changes: bool) -> 
         Role::NonMember => (Key::NOT_A_MEMBER, None),
     };
 
-    let listed = listed.map(|id| id.to_string()).unwrap_or_default();
+    let listed = listed.map_or_default(|id| id.to_string());
     let mount = quote(facts.hidden_by.as_deref().unwrap_or_default());
     // Only a warning if `up` will resolve the difference, or if a node has not joined yet.
     let is_warning = changes || matches!(role, Role::NonMember | Role::Removed(_));

@@ -273,7 +273,7 @@ impl World {
 
         let summary = |finding: &Diagnosis| {
             let mark = if finding.is_blocker() { "!" } else { "" };
-            let node = finding.node.as_ref().map(|node| format!(" {node}")).unwrap_or_default();
+            let node = finding.node.as_ref().map_or_default(|node| format!(" {node}"));
             assert!(
                 !finding.finding().remedy.contains("--move-aside") || finding.id() != "lost-data"
             );

@@ -332,7 +332,7 @@ impl<'a> PlanText<'a> {
         // The record only repeats the other tasks.
         let tasks = self.steps.iter().flat_map(|(_, tasks)| tasks);
         for (member, task) in tasks.filter(|(_, task)| task.id.name != task_name::APPLIED) {
-            let undo = task.undo.as_ref().map(|undo| undo.text.clone()).unwrap_or_default();
+            let undo = task.undo.as_ref().map_or_default(|undo| undo.text.clone());
             parts.extend([member.name.to_string(), task.id.to_string()]);
             parts.extend([task.probe.text.clone(), task.change.text.clone(), undo]);
         }

@@ -51,7 +51,7 @@ pub fn manifest(cluster: &Cluster, nodes: &[NodeContext<'_>], basis: Basis) -> S
             ("COPIES", &nodes.iter().map(files_to_copy).collect::<String>()),
             ("MIRROR_LOGIN", &nodes.first().and_then(login_to_write).unwrap_or_default()),
             ("AFTER", &nodes.first().and_then(after_to_write).unwrap_or_default()),
-            ("SECRETS", &nodes.first().map(secrets_to_write).unwrap_or_default()),
+            ("SECRETS", &nodes.first().map_or_default(secrets_to_write)),
             ("MEMBERS", &names.join(", ")),
             // The ordering arrows (`->`) make Puppet skip all resources after one that fails.
             ("RESOURCES", &format!("  {}", declarations.join("  -> "))),

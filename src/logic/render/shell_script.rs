@@ -129,8 +129,7 @@ fn waits_for_quorum(task: &Task) -> bool {
 
 fn preamble(cluster: &Cluster, jump: Option<&str>, basis: Basis, names: &[&str]) -> String {
     let identity = Identity::predict(cluster);
-    let id =
-        |m: &Member| identity.members.get(&m.name).map(ToString::to_string).unwrap_or_default();
+    let id = |m: &Member| identity.members.get(&m.name).map_or_default(ToString::to_string);
     let members = cluster
         .members
         .iter()

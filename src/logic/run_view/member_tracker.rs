@@ -402,7 +402,7 @@ impl MemberTracker {
     }
 
     fn state(&self, name: &str) -> MemberState {
-        self.by_name.get(name).map(|last_seen| last_seen.state).unwrap_or_default()
+        self.by_name.get(name).map_or_default(|last_seen| last_seen.state)
     }
 
     fn all_are(&self, state: MemberState) -> bool {

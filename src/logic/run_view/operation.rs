@@ -90,6 +90,6 @@ impl RunView {
         let cost =
             self.diagnoses.iter().find(|(finding, _)| finding.id == FindingId::RestoreLosesWrites);
         let revision = cost.and_then(|(_, diagnosis)| diagnosis.value(placeholder::revision));
-        revision.map(|revision| format!("Restored revision {revision}. ")).unwrap_or_default()
+        revision.map_or_default(|revision| format!("Restored revision {revision}. "))
     }
 }

@@ -118,10 +118,7 @@ pub(crate) fn probe_started(node: &NodeContext<'_>) -> ScriptBuilder {
     let ca_files: &[_] =
         if node.inputs.etcd.client_ca.is_some() { &[CA, CLIENT_CA] } else { &[CA] };
     let probe = env_file::compare_function(node, &overridden)
-        .var(
-            "release_program",
-            node.release().map(|_| tarball::executable(node)).unwrap_or_default(),
-        )
+        .var("release_program", node.release().map_or_default(|_| tarball::executable(node)))
         .var("ca_files", ca_files.join(" "))
         .var("removed_keys_file", env_file::REMOVED_KEYS_FILE)
         .include(READ_UNIT)

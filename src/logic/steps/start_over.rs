@@ -49,7 +49,7 @@ impl Teardown {
         Self {
             units: units.into_iter().unique().collect(),
             pid: process.filter(|process| process.unit.is_none()).map(|process| process.pid),
-            data_dirs: attempt.map(|found| found.data_dirs.clone()).unwrap_or_default(),
+            data_dirs: attempt.map_or_default(|found| found.data_dirs.clone()),
             renames_settings: facts.has_settings() && !has_token(cluster, facts),
         }
     }
@@ -69,7 +69,7 @@ impl Teardown {
     pub fn stop(&self) -> Task {
         let prelude = Script::builder()
             .var("units", self.units.join(" "))
-            .var("pid", self.pid.map(|pid| pid.to_string()).unwrap_or_default())
+            .var("pid", self.pid.map_or_default(|pid| pid.to_string()))
             .var("note", ATTEMPT_NOTE)
             .include(process::IS_ETCD);
         let probe = prelude.clone().include(include_str!("start_over/probe_stopped.sh"));

@@ -45,7 +45,7 @@ pub(crate) fn process_ctl(facts: &Facts) -> ScriptBuilder {
     let mut script = Script::builder()
         .var("etcdctl", beside.unwrap_or_else(|| layout::program_path(facts.upstream, "etcdctl")))
         .var("url", &url)
-        .var("network", private.map(|p| format!("/proc/{}/ns/net", p.pid)).unwrap_or_default())
+        .var("network", private.map_or_default(|p| format!("/proc/{}/ns/net", p.pid)))
         .include(LOGGED_IN)
         .include(include_str!("process_ctl.sh"));
 

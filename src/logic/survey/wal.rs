@@ -102,7 +102,7 @@ fn is_client_write(entry: &[u8]) -> bool {
         bytes_field(request, 2) == Some(b"QGET".as_slice())
             || bytes_field(request, 3).is_some_and(|p| p.starts_with(b"/0/"))
     };
-    let wrapped = bytes_field(&request, 2).map(decode_message).unwrap_or_default();
+    let wrapped = bytes_field(&request, 2).map_or_default(decode_message);
     !is_internal(&request)
         && !is_internal(&wrapped)
         && request.iter().any(|(tag, _)| !INTERNAL_FIELDS.contains(tag))

@@ -97,7 +97,7 @@ pub(super) fn survey_after(
         }
     })?;
 
-    let output = answers.pop().map(|answer| answer.stdout).unwrap_or_default();
+    let output = answers.pop().map_or_default(|answer| answer.stdout);
     let surveyed = Facts::parse(&output, clock_received_ms).map(|mut facts| {
         facts.find_previous_data_dir(cluster);
         SurveyedNode::new(facts, etcd)
@@ -304,8 +304,7 @@ pub fn first_incomplete_step(
             .map_err(|error| Box::new(survey_failed(&member.name, &error.to_string())))?;
 
         if answers.iter().take(step_tasks.len()).any(|answer| answer.status != 0) {
-            let mistake_output =
-                answers.get(step_tasks.len()).map(output_lines).unwrap_or_default();
+            let mistake_output = answers.get(step_tasks.len()).map_or_default(output_lines);
             let tasks = step_tasks.into_iter().zip(&answers).map(|(task, answer)| ObservedTask {
                 task,
                 is_done: probe_passed(answer.status),

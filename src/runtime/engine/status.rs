@@ -125,7 +125,7 @@ impl StatusReader {
             vault,
             network,
             tunnels: connector.clone().map(Tunnels::new),
-            nodes: connector.as_ref().map(|ssh| ssh.kept_nodes()).unwrap_or_default(),
+            nodes: connector.as_ref().map_or_default(|ssh| ssh.kept_nodes()),
             connector,
             detours: Mutex::default(),
             causes: Mutex::default(),

@@ -187,7 +187,7 @@ impl Verifier {
                 outputs.pop().and_then(|output| NodeOverload::parse(&output.stdout));
         }
         if has_answered {
-            let unit = outputs.pop().map(|answer| answer.stdout).unwrap_or_default();
+            let unit = outputs.pop().map_or_default(|answer| answer.stdout);
             let uptime_ms = uptime(&unit).and_then(|up| i64::try_from(up.as_millis()).ok());
             measurement.started_ms = uptime_ms.map(|ms| unix_ms() - ms);
             measurement.recent_restarts = recent_restarts(&unit);

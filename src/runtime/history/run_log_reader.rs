@@ -224,7 +224,7 @@ impl RunLogReader {
     pub fn seek(&self, ms: u64) -> (RunView, Events) {
         let snapshot = self.snapshot(ms);
         let mut events = self.reader(snapshot);
-        let mut state = snapshot.map(|s| s.state.clone()).unwrap_or_default();
+        let mut state = snapshot.map_or_default(|s| s.state.clone());
         let mut output_offsets: Vec<Vec<u64>> = vec![Vec::new(); self.scan.output_offsets.len()];
         // On a read error, keep the state built so far.
         while let Ok(Some((offset, record))) = events.next_until(ms) {
@@ -259,7 +259,7 @@ impl RunLogReader {
         for event in events.iter().rev() {
             scratch.apply(0, event);
         }
-        scratch.nodes.pop().map(|n| n.log).unwrap_or_default()
+        scratch.nodes.pop().map_or_default(|n| n.log)
     }
 
     /// Reads the events at `offsets`, which are newest first, until they fill a node's log.

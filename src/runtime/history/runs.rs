@@ -90,7 +90,7 @@ pub(super) fn logs_in(dir: &Path) -> Vec<PathBuf> {
 
 /// Reads the runs of `log` and of the older logs beside it, newest first. Skips unreadable logs.
 pub fn newest_first(log: &Path) -> impl Iterator<Item = Run> + use<> {
-    let mut logs = log.parent().map(logs_in).unwrap_or_default();
+    let mut logs = log.parent().map_or_default(logs_in);
     logs.retain(|other| other.file_stem() <= log.file_stem());
     logs.into_iter().rev().filter_map(|log| RunLogReader::open(&log).ok()).flat_map(|reader| {
         let events: Vec<_> = reader.events(0).map_while(Result::ok).collect();

@@ -85,7 +85,7 @@ fn suits_peers(node: &Node, survey: &NodeSurvey) -> bool {
     if checks_name && describe::common_name(&leaf) != peer_name {
         return false;
     }
-    let roots = survey.certificates.get(PEER_CA).map(|ca| parse(ca)).unwrap_or_default();
+    let roots = survey.certificates.get(PEER_CA).map_or_default(|ca| parse(ca));
     let need = Need::member(node.member.name.clone(), node.member.address.ip());
     // The survey has checked the dates, so any time will do.
     let checks = Bundle::of(roots, leaf, chain.collect(), None).inspect(&need, 0);

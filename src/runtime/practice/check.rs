@@ -85,7 +85,7 @@ fn run_script(options: &Options, mode: Mode, running: usize) -> Vec<Check> {
     let named = options.course.as_ref().map(|course| course.names.len()).filter(|named| *named > 0);
     let machines = options.machines.or(settings.map(|s| s.machines)).or(named);
     let to_boot = machines.unwrap_or(super::DEFAULT_MACHINES).saturating_sub(running);
-    let bridge = lab_dir.as_ref().map(network::bridge_name).unwrap_or_default();
+    let bridge = lab_dir.as_ref().map_or_default(network::bridge_name);
 
     let args = [
         kind,

@@ -147,7 +147,7 @@ impl Error {
 }
 
 fn pid_suffix(pid: Option<i32>) -> String {
-    pid.map(|pid| format!(" (process {pid})")).unwrap_or_default()
+    pid.map_or_default(|pid| format!(" (process {pid})"))
 }
 
 /// Attaches a path to an I/O error.

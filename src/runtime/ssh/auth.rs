@@ -255,7 +255,7 @@ impl Authenticator<'_> {
             return ConnectError::CannotAsk { user, host, tried };
         }
 
-        let note = unsupported.map(|limit| format!(", but {limit}")).unwrap_or_default();
+        let note = unsupported.map_or_default(|limit| format!(", but {limit}"));
         let accepted_methods = sanitize::line(methods.as_bytes()) + &note;
         ConnectError::LoginRefused { user, host, tried, accepted_methods }
     }

@@ -282,12 +282,12 @@ pub fn add(file: &Path, name: &str, key: &PublicKey, hash: bool) -> io::Result<(
     let mut writer =
         fs::OpenOptions::new().read(true).append(true).create(true).mode(0o600).open(file)?;
 
-    let mut last = [b'\n'];
+    let mut last = *b"\n";
     if writer.seek(SeekFrom::End(0))? > 0 {
         writer.seek(SeekFrom::End(-1))?;
         writer.read_exact(&mut last)?;
     }
-    let start = if last == [b'\n'] { "" } else { "\n" };
+    let start = if last == *b"\n" { "" } else { "\n" };
 
     let mut bare = key.clone();
     bare.set_comment("");

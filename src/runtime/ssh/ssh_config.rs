@@ -377,7 +377,7 @@ impl<'a> Tokens<'a> {
         let input =
             format!("{}{}{}{}{}", local_hostname(), self.host, self.port, self.user, self.jump);
         let hash = openssl::hash::hash(MessageDigest::sha1(), input.as_bytes());
-        hash.map(|hash| hash.iter().map(|byte| format!("{byte:02x}")).collect()).unwrap_or_default()
+        hash.map_or_default(|hash| hash.iter().map(|byte| format!("{byte:02x}")).collect())
     }
 
     fn expand(&self, text: &str) -> String {

@@ -212,7 +212,7 @@ impl SshHost {
             return Ok(());
         }
 
-        let user_id = answers.first().map(|a| a.stdout.trim().to_owned()).unwrap_or_default();
+        let user_id = answers.first().map_or_default(|a| a.stdout.trim().to_owned());
         let user = self.connection_info.user.clone();
         Err(SudoError::Refused {
             user,

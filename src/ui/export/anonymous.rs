@@ -136,7 +136,7 @@ fn collect_first_members(replacer: &mut Replacer, started: &RunStarted) {
     let addresses = members.iter().map(|(name, (address, _))| (name.clone(), *address));
     let identity = Identity::of(&token, addresses);
     for (name, (_, id)) in &members {
-        let new = identity.members.get(name).map(ToString::to_string).unwrap_or_default();
+        let new = identity.members.get(name).map_or_default(ToString::to_string);
         replacer.add_name(&id.to_string(), &new);
     }
     replacer.add_name(&started.cluster_id.to_string(), &identity.cluster.to_string());

@@ -29,7 +29,7 @@ pub fn page(
     cast::write(events, chapters, options, &mut cast_bytes)?;
     let cast_text = String::from_utf8(cast_bytes).map_err(io::Error::other)?;
 
-    let title = svg::escape(&super::start_event(events).map(super::title).unwrap_or_default());
+    let title = svg::escape(&super::start_event(events).map_or_default(super::title));
     let mut poster = None;
     let mut list = String::new();
     render_frames(events, chapters, options, |frame| {
@@ -62,7 +62,7 @@ fn fill_template(values: &[(&str, String)]) -> String {
         page.push_str(before);
         let (name, rest) = after.split_once("}}").unwrap_or(("", after));
         let value = values.iter().find(|(key, _)| *key == name);
-        page.push_str(value.map(|(_, value)| value.as_str()).unwrap_or_default());
+        page.push_str(value.map_or_default(|(_, value)| value.as_str()));
         remaining = rest;
     }
     page.push_str(remaining);

@@ -155,9 +155,8 @@ fn render_header(
     latest: &RunRecord,
     course: Option<&Syllabus>,
 ) -> String {
-    let start = |run: Option<&Run>| {
-        run.map(|run| escape_markdown(&format_start(&run.started))).unwrap_or_default()
-    };
+    let start =
+        |run: Option<&Run>| run.map_or_default(|run| escape_markdown(&format_start(&run.started)));
     let student = runs.first().and_then(|run| run.state.student.as_deref());
     let machines = match (first.practice, course) {
         (true, _) => "practice machines",
@@ -177,7 +176,7 @@ fn render_header(
         ("runs", format!("{}, on {machines}", runs.len())),
         ("first run", start(runs.first())),
         ("last run", start(runs.last())),
-        ("plan", latest.state.plan.as_deref().map(escape_markdown).unwrap_or_default()),
+        ("plan", latest.state.plan.as_deref().map_or_default(escape_markdown)),
         ("written by", format!("quorate {}", escape_markdown(version))),
     ] {
         out.push_str(&row([name, &value]));
@@ -229,7 +228,7 @@ fn render_summary(runs: &[Run], work: &LabWork, effort: &Effort) -> String {
 }
 
 fn format_time(time: Option<Timestamp>) -> String {
-    time.map(|time| utc_time(time, TimeStyle::IsoMinute)).unwrap_or_default()
+    time.map_or_default(|time| utc_time(time, TimeStyle::IsoMinute))
 }
 
 /// The numbers for marking.

@@ -167,7 +167,7 @@ impl RunRecord {
 
     /// The steps that the run went through.
     pub(crate) fn steps(&self) -> Vec<Step> {
-        let mut steps = self.state.started.as_ref().map(|s| s.steps.clone()).unwrap_or_default();
+        let mut steps = self.state.started.as_ref().map_or_default(|s| s.steps.clone());
         // A run does not know in advance whether it changes the members.
         if self.step_started_ms(Step::Members).is_some() && !steps.contains(&Step::Members) {
             steps.insert(steps.len().min(1), Step::Members);

@@ -138,7 +138,7 @@ fn render_changes(run: &RunRecord) -> String {
         out.push_str(&row([
             number.to_string().as_str(),
             &escape_markdown(&change.change.to_string()),
-            &start.map(|(ms, _)| elapsed(*ms)).unwrap_or_default(),
+            &start.map_or_default(|(ms, _)| elapsed(*ms)),
             start.map_or("", |(_, count)| count),
             &result,
         ]));
@@ -150,7 +150,7 @@ fn render_changes(run: &RunRecord) -> String {
 pub(super) fn render_findings(findings: &[(u64, Finding)]) -> String {
     let mut out = String::new();
     for (ms, finding) in findings {
-        let location = finding.node.as_ref().map(|node| format!(" on {node}")).unwrap_or_default();
+        let location = finding.node.as_ref().map_or_default(|node| format!(" on {node}"));
         let label = if is_fault(&finding.id, finding.severity) { "To fix" } else { "Advice" };
         let _ = writeln!(
             out,
@@ -215,7 +215,7 @@ fn render_step_results(run: &RunRecord, step: Step) -> String {
         });
 
         let by = if node.by_hand.contains(&step) { ", by hand" } else { "" };
-        let took = ended.map(|(.., ms)| precise_duration(*ms)).unwrap_or_default();
+        let took = ended.map_or_default(|(.., ms)| precise_duration(*ms));
         out.push_str(&row([
             node.plan.name.as_str(),
             &elapsed(*node_started_ms),

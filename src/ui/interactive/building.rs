@@ -69,7 +69,7 @@ pub(crate) fn build(
     let first = lines.as_mut().and_then(Iterator::next).and_then(Result::ok);
     let Some(first) = first else {
         let status = child.wait().failed_to("wait for sudo")?;
-        let stderr = stderr_lines.map(|lines| lines.iter().join("\n")).unwrap_or_default();
+        let stderr = stderr_lines.map_or_default(|lines| lines.iter().join("\n"));
         let reason = if stderr.is_empty() { status.to_string() } else { stderr };
         let problem = if uses_sudo { "No root access." } else { "The build did not start." };
         return show_progress(terminal, model, machines_exist, move |_| {
@@ -146,7 +146,7 @@ fn forward_progress(
         }
     }
 
-    let stderr = stderr_lines.map(|lines| lines.try_iter().join("\n")).unwrap_or_default();
+    let stderr = stderr_lines.map_or_default(|lines| lines.try_iter().join("\n"));
     Err(JobError::new(format!("quorate stopped before the machines were ready.\n{stderr}")))
 }
 

@@ -154,7 +154,7 @@ fn has_quorum(state: &RunView) -> bool {
 
 /// Summarizes the result of a check in one line.
 pub fn check_verdict(state: &RunView, ended: Ended) -> String {
-    state.started.as_ref().map(|started| verdict(state, started, ended)).unwrap_or_default()
+    state.started.as_ref().map_or_default(|started| verdict(state, started, ended))
 }
 
 /// Formats the closing lines of a run's output. `table` is shown if a member has responded.
@@ -289,7 +289,7 @@ pub fn proof_lines(state: &RunView) -> Vec<String> {
     let paths: Vec<_> = state.nodes.iter().flat_map(|n| &n.paths).collect();
     let working = paths.iter().filter(|p| p.fault.is_none()).count();
     let restarted = state.findings.iter().filter(|f| f.id == FindingId::Restarted).count();
-    let cluster = cluster.map(|id| id.to_string()).unwrap_or_default();
+    let cluster = cluster.map_or_default(|id| id.to_string());
 
     let mut proofs = vec![
         format!("member IDs: {matching_ids} of {count} as planned"),
@@ -309,7 +309,7 @@ pub fn proof_lines(state: &RunView) -> Vec<String> {
         members().count().saturating_sub(restarted)
     ));
     if let Some((reader, true)) = &state.read_by {
-        let writer = state.written_by.as_ref().map(ToString::to_string).unwrap_or_default();
+        let writer = state.written_by.as_ref().map_or_default(ToString::to_string);
         proofs.push(format!("test value: written through {writer}, read through {reader}"));
     }
     proofs

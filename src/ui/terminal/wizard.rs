@@ -34,7 +34,7 @@ pub fn wizard(
 ) -> io::Result<Result<Outcome, Exit>> {
     let WizardBackend { questions, prompts_enabled, services } = backend;
     set_capabilities(&mut model.capabilities, Some(services.as_ref()));
-    model.answers.etcd.propose_token(Some(jiff::Zoned::now().year()));
+    model.answers.etcd.propose_token(Some(jiff::ZonedDateTime::now().year()));
     let scan =
         Job::Wizard(WizardJob::Scan { check_host: model.pages.wizard.welcome.checks.is_empty() });
     let mut effects =

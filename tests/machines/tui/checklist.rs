@@ -90,7 +90,7 @@ pub(super) fn shown_step(screen: &str) -> Option<&str> {
 }
 
 pub(super) fn checklist_rows(screen: &str) -> Vec<&str> {
-    checklist(screen).map(|(_, rows)| rows).unwrap_or_default()
+    checklist(screen).map_or_default(|(_, rows)| rows)
 }
 
 /// On the screen, only its color tells a command from a remark.

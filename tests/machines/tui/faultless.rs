@@ -31,7 +31,7 @@ fn alarms(terminal: &avt::Terminal) -> Vec<String> {
             || matches!(cell.pen().background(), Some(avt::Color::Indexed(210 | 221)))
     };
     let mut alarms = Vec::new();
-    for line in terminal.screen().visible_lines() {
+    for line in terminal.screen().visible_rows() {
         let colored: String =
             line.cells().iter().filter(is_red_or_yellow).map(avt::Cell::char).collect();
         let text = line.text();

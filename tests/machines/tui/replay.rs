@@ -37,14 +37,14 @@ fn page(session: &mut Session, (columns, rows): (usize, usize)) -> Vec<Vec<Strin
     // Nothing is animated at this point, so silence means that the frame is complete.
     while session.read(SETTLE_TIME) {}
     let cell = |cell: &avt::Cell| format!("{:?} {:?}", cell.char(), cell.pen());
-    let row = |line: &avt::Line| line.cells().iter().take(columns).map(cell).collect();
-    session.screen.screen().visible_lines().take(rows - 3).skip(1).map(row).collect()
+    let row = |line: &avt::Row| line.cells().iter().take(columns).map(cell).collect();
+    session.screen.screen().visible_rows().take(rows - 3).skip(1).map(row).collect()
 }
 
 /// The characters of the page and of the hints below it.
 fn text(session: &Session) -> Vec<String> {
-    let row = |line: &avt::Line| line.cells().iter().map(avt::Cell::char).collect();
-    session.screen.screen().visible_lines().skip(1).map(row).collect()
+    let row = |line: &avt::Row| line.cells().iter().map(avt::Cell::char).collect();
+    session.screen.screen().visible_rows().skip(1).map(row).collect()
 }
 
 /// Returns the page and key hints of the last exported frame of the only log in `state`.

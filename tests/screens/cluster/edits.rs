@@ -538,7 +538,6 @@ fn data_in_the_way_can_be_moved_aside_but_not_by_enter_alone() {
     );
 }
 
-#[expect(clippy::panic, reason = "fails the test")]
 fn written(effects: &[Effect]) -> (&str, &str, Option<&str>) {
     let [Effect::Job(Job::Cluster(ClusterJob::Edit(EditJob::Write { before, after, new_member })))] =
         effects

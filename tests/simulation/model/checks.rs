@@ -242,7 +242,7 @@ pub(crate) fn serving_voters(world: &World) -> Vec<u32> {
     let is_valid = world
         .leader()
         .is_some_and(|node| !world.is_expired(node) && world.machines[node].is_listening());
-    healthy(world).filter(|_| is_valid).map(|(ids, _)| ids).unwrap_or_default()
+    healthy(world).filter(|_| is_valid).map_or_default(|(ids, _)| ids)
 }
 
 /// Every member that served before a run serves after it, unless it has left the cluster.

@@ -140,8 +140,7 @@ pub(crate) fn read_plan(world: &mut World, cluster: &Cluster, view: &View, plan:
     if !world.firewalls.hosts.is_empty() {
         let costs = costs(cluster, &view.assessment, plan).into_iter();
         let mut warnings = costs.filter(|cost| cost.id() == FindingId::FirewallShutsOut);
-        world.firewalls.warning =
-            warnings.next().map(|cost| cost.finding().says).unwrap_or_default();
+        world.firewalls.warning = warnings.next().map_or_default(|cost| cost.finding().says);
     }
 }
 
@@ -348,7 +347,7 @@ fn check_ways_in(world: &mut World, operator: &Operator) {
 fn remove_old_addresses(world: &mut World, operator: &mut Operator) {
     let cluster = operator.cluster();
     let advice = left_over(&cluster, &operator.assess(world, &cluster).surveys);
-    let advice = advice.map(|advice| advice.finding().remedy).unwrap_or_default();
+    let advice = advice.map_or_default(|advice| advice.finding().remedy);
     world.record(|| format!("advice: {advice}"));
     for step in advice.split(" On ").skip(1) {
         let (name, rest) = step.split_once(": `").unwrap();

@@ -21,7 +21,7 @@ impl Case<'_> {
     /// The differences that could explain the state of etcd on `name`.
     pub(super) fn differences(self, name: &MemberName) -> Vec<Lead> {
         let scope = self.evidence.get(name).map(Evidence::scope);
-        scope.map(|scope| self.differences_in(name, scope)).unwrap_or_default()
+        scope.map_or_default(|scope| self.differences_in(name, scope))
     }
 
     /// How `name` differs from the members that serve, or else from at least two other nodes.

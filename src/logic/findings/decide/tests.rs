@@ -54,7 +54,7 @@ fn diagnoses(words: &str) -> Vec<Diagnosis> {
 
 fn describe(finding: &Diagnosis) -> String {
     let mark = if finding.is_blocker() { "!" } else { "" };
-    let node = finding.node.as_ref().map(|node| format!("@{node}")).unwrap_or_default();
+    let node = finding.node.as_ref().map_or_default(|node| format!("@{node}"));
     format!("{mark}{}{node}", finding.key)
 }
 

@@ -40,8 +40,8 @@ pub fn probe_no_foreign_data(
 ) -> String {
     prelude(cluster)
         .var("cluster_hex", wal::cluster_id_hex(cluster_id))
-        .var("removed", removed.map(|id| id.to_string()).unwrap_or_default())
-        .var("removed_hex", removed.map(|id| wal::ids_hex(id, cluster_id)).unwrap_or_default())
+        .var("removed", removed.map_or_default(|id| id.to_string()))
+        .var("removed_hex", removed.map_or_default(|id| wal::ids_hex(id, cluster_id)))
         .include(wal::HAS_NO_DATA)
         .include(include_str!("data_dir/probe_no_foreign_data.sh"))
         .into()

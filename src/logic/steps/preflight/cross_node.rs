@@ -216,7 +216,7 @@ fn check_versions(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> 
         .values()
         .map(|group| {
             let names: Vec<_> = group.iter().map(|(name, _)| name.as_str()).collect();
-            let version = group.first().map(|(_, v)| v.to_string()).unwrap_or_default();
+            let version = group.first().map_or_default(|(_, v)| v.to_string());
             format!("{version} on {}", names.join(", "))
         })
         .collect();

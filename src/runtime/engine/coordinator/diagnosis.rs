@@ -28,9 +28,8 @@ impl Coordinator {
         let mut is_collecting = false;
         for (name, progress) in self.run.nodes.iter_mut().filter(|(_, node)| !node.given_up) {
             let task = self.state.node(name).and_then(failed_task);
-            let job = Job::CollectEvidence {
-                errors: task.map(|task| task.tail.to_vec()).unwrap_or_default(),
-            };
+            let job =
+                Job::CollectEvidence { errors: task.map_or_default(|task| task.tail.to_vec()) };
             progress.busy = self.workers.get(name).is_some_and(|(jobs, _)| jobs.send(job).is_ok());
             is_collecting |= progress.busy;
         }
@@ -51,7 +50,7 @@ impl Coordinator {
             return found;
         }
 
-        let members = self.config.known_cluster().map(|lock| lock.members).unwrap_or_default();
+        let members = self.config.known_cluster().map_or_default(|lock| lock.members);
         let name = found.node.as_ref().map(MemberName::as_str);
         // With fewer members, the others have no quorum.
         if members.len() > 2 && members.iter().any(|member| Some(member.name.as_str()) == name) {

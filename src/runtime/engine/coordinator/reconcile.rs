@@ -428,7 +428,7 @@ fn known_cluster(seen: &MemberSeen, overview: &Overview, config: &RunConfig) -> 
         cluster: seen.cluster,
         members: seen.knows.clone(),
         index: previous.and_then(|lock| lock.index),
-        client_listeners: previous.map(|lock| lock.client_listeners.clone()).unwrap_or_default(),
+        client_listeners: previous.map_or_default(|lock| lock.client_listeners.clone()),
         has_pending_changes: previous.is_some_and(|lock| lock.has_pending_changes),
         accepts_old_ca: previous.is_some_and(|lock| lock.accepts_old_ca),
         defaults: assessment.defaults.settings.clone(),

@@ -526,10 +526,7 @@ impl RunProgress {
     }
 
     pub fn end_step(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<Entry> {
-        self.nodes
-            .get_mut(node)
-            .map(|progress| progress.end_step(node, outcome))
-            .unwrap_or_default()
+        self.nodes.get_mut(node).map_or_default(|progress| progress.end_step(node, outcome))
     }
 
     /// Retries a failed node. All members are then verified again, because verification covers the

@@ -290,7 +290,7 @@ fn member_status(
     answer: Result<Answer, RequestError>,
     reach: Reach,
 ) -> MemberStatus {
-    let readings = answer.as_ref().map(|(_, readings)| *readings).unwrap_or_default();
+    let readings = answer.as_ref().map_or_default(|(_, readings)| *readings);
     let response = answer.map(|(seen, _)| seen).map_err(NoAnswer::from);
     let name = member.name.to_string();
     let address = member.address;

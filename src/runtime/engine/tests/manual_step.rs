@@ -231,7 +231,7 @@ fn a_finished_step_is_still_probed_but_keeps_its_outcome() {
         }
         RunEvent::Planned { tasks, .. } => {
             let key = tasks.iter().find(|task| task.id.name == "key");
-            probe = key.map(|task| task.holds.clone()).unwrap_or_default();
+            probe = key.map_or_default(|task| task.holds.clone());
         }
         RunEvent::StepEnded { step: Step::Certificates, .. } => {
             revert_task(&shared_world, &first, &probe);

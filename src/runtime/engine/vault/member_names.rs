@@ -19,7 +19,7 @@ pub(super) fn read(spec: &Spec, files: &BTreeMap<MemberName, NodeFiles>) -> Memb
     let parse = |text: &str| pem::certificates(text.as_bytes()).unwrap_or_default();
     let distinct = files.values().map(|files| files.cert.as_str()).unique();
     let chains: BTreeMap<_, _> = distinct.map(|text| (text, parse(text))).collect();
-    let cas = files.values().next().map(|files| parse(&files.ca)).unwrap_or_default();
+    let cas = files.values().next().map_or_default(|files| parse(&files.ca));
 
     let members = spec.cluster.members.iter().filter_map(|member| {
         let leaf = chains.get(files.get(&member.name)?.cert.as_str())?.first()?;

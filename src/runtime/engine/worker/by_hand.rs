@@ -59,7 +59,7 @@ impl Worker {
             output.extend(probe_output);
         }
 
-        let mistake_output = answers.get(tasks.len()).map(output_lines).unwrap_or_default();
+        let mistake_output = answers.get(tasks.len()).map_or_default(output_lines);
         self.report_common_mistakes(step, &output, &mistake_output);
         Ok(JobResult::ManualStepChecked(first_open))
     }

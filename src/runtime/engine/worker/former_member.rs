@@ -57,7 +57,7 @@ impl Worker {
         let answers = host.run(&calls, &mut |_, _, _| {}).map_err(|error| error.to_string())?;
 
         let Some(failed) = answers.iter().find(|answer| answer.status != 0) else {
-            return Ok(answers.last().map(output_lines).unwrap_or_default());
+            return Ok(answers.last().map_or_default(output_lines));
         };
         tracing::info!(node = %former.name, task = %task.id, exit_code = failed.status, "task: failed");
         Err(output_lines(failed).pop().unwrap_or_else(|| format!("status {}", failed.status)))

@@ -97,7 +97,7 @@ impl Worker {
         if let Some(error) = download_error(answer.status, &files, debs) {
             tracing::info!(%node, task = %task.id, exit_code = answer.status, "task: failed");
             let tail = output_lines(&ScriptOutput { stdout: String::new(), ..answer });
-            let detail = tail.last().map(|line| format!(" ({line})")).unwrap_or_default();
+            let detail = tail.last().map_or_default(|line| format!(" ({line})"));
             let failure = Some(format!("{error}{detail}"));
             self.emit(ended(TaskOutcome::Failed { error, tail }));
             return Ok(JobResult::Fetched { to: recipient, error: failure });

@@ -41,7 +41,7 @@ fn seeking_matches_replay_for_real_runs() {
         for ms in (0..=end + 40).step_by(usize::try_from(end / 97).unwrap().max(1)) {
             assert!(reader.state_at(ms) == replay_until(log, ms), "at {ms}");
         }
-        assert!(reader.state_at(u64::MAX) == replay_until(log, u64::MAX));
+        assert_eq!(reader.state_at(u64::MAX), replay_until(log, u64::MAX));
         assert!(reader.notes().is_empty(), "{:?}", reader.notes());
     }
 }
@@ -63,7 +63,7 @@ fn events_can_be_read_from_any_time() {
     let reader = open_log(HEALTHY.as_bytes()).unwrap();
     let all: Vec<_> = reader.events(0).map(Result::unwrap).collect();
     let parsed: Vec<Record> = HEALTHY.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
-    assert!(all == parsed);
+    assert_eq!(all, parsed);
     for from in [1, 500, 3000, reader.end_ms(), reader.end_ms() + 1] {
         let some: Vec<_> = reader.events(from).map(Result::unwrap).collect();
         let want: Vec<_> = all.iter().filter(|e| e.ms >= from).cloned().collect();
@@ -102,7 +102,7 @@ fn damage_is_reported_and_skipped() {
     assert!(opened.notes().join(" ").contains("Skipped the last line"), "{:?}", opened.notes());
     assert!(opened.notes().join(" ").contains("ends before the run does"));
     let whole = &truncated[..=truncated.rfind('\n').unwrap()];
-    assert!(opened.state_at(u64::MAX) == replay_until(whole, u64::MAX));
+    assert_eq!(opened.state_at(u64::MAX), replay_until(whole, u64::MAX));
 
     let mut some = lines.clone();
     some.insert(7, "Killed");
@@ -110,7 +110,7 @@ fn damage_is_reported_and_skipped() {
     let damaged = some.join("\n");
     assert!(notes(&damaged).contains("2 lines that cannot be read, from line 8"), "{damaged}");
     let damaged = open_log(damaged.as_bytes()).unwrap();
-    assert!(damaged.state_at(u64::MAX) == replay_until(HEALTHY, u64::MAX));
+    assert_eq!(damaged.state_at(u64::MAX), replay_until(HEALTHY, u64::MAX));
 
     let twice = format!("{HEALTHY}{HEALTHY}");
     assert!(notes(&twice).contains("Another run starts"), "{}", notes(&twice));
@@ -138,7 +138,7 @@ fn a_newer_format_is_reported_and_still_read() {
     assert!(reader.notes().join(" ").contains("3 so far"), "{:?}", reader.notes());
     let mut state = reader.state_at(u64::MAX);
     state.state.started.as_mut().unwrap().format = 1;
-    assert!(state == replay_until(HEALTHY, u64::MAX));
+    assert_eq!(state, replay_until(HEALTHY, u64::MAX));
 }
 
 #[test]
@@ -159,7 +159,7 @@ fn appended_events_are_picked_up() {
     }
     assert!(!reader.refresh().unwrap(), "nothing was appended");
     assert_eq!(reader.ended(), Some(Ended::Well));
-    assert!(reader.state_at(3000) == replay_until(HEALTHY, 3000));
+    assert_eq!(reader.state_at(3000), replay_until(HEALTHY, 3000));
     assert_eq!(reader.notes(), Vec::<String>::new());
 }
 

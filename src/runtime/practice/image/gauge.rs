@@ -74,10 +74,9 @@ impl Gauge {
             format!("downloading {}", downloaded_package(line).unwrap_or("package lists"))
         } else if let Some(rest) = line.strip_prefix("Unpacking ") {
             format!("unpacking {}", package_name(rest))
-        } else if let Some(rest) = line.strip_prefix("Setting up ") {
-            format!("installing {}", package_name(rest))
         } else {
-            return None;
+            let rest = line.strip_prefix("Setting up ")?;
+            format!("installing {}", package_name(rest))
         };
         self.done = self.done.saturating_add(1);
         Some(self.step(activity))

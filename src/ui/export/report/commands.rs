@@ -44,7 +44,7 @@ fn render_tasks(run: &RunRecord) -> String {
             continue;
         }
 
-        let start_time = run.step_started_ms(step).map(elapsed).unwrap_or_default();
+        let start_time = run.step_started_ms(step).map_or_default(elapsed);
         let _ = writeln!(out, "### {} ({start_time})\n", step.title());
         out.extend(tasks.into_iter().map(render_task));
     }

@@ -43,7 +43,7 @@ fn render_later_members(started: &RunStarted, runs: &[Run], latest: &RunView) ->
     let restore = runs.iter().rposition(|run| run.state.is_restore() && run.state.went);
     let after_restore =
         restore.and_then(|index| runs.iter().skip(index).find(|run| run.succeeded()));
-    let restored = after_restore.map(|run| member_table::members(&run.state).0).unwrap_or_default();
+    let restored = after_restore.map_or_default(|run| member_table::members(&run.state).0);
 
     // etcd derives the ID of a member that joins later from the time of its join.
     let mut rows = String::new();

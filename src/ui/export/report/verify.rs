@@ -254,7 +254,7 @@ impl IdRows {
         for (name, (address, id)) in &self.members {
             let expected = computed.members.get(name).copied();
             if expected != Some(*id) {
-                let expected = expected.map(|id| id.to_string()).unwrap_or_default();
+                let expected = expected.map_or_default(|id| id.to_string());
                 let ip = address.ip();
                 mismatches.push(format!("{name} at {ip} should be {expected}, not {id}"));
             }

@@ -139,7 +139,7 @@ impl Row {
         } else {
             String::new()
         };
-        let fill = style.fill.map(|fill| format!(" fill=\"{fill}\"")).unwrap_or_default();
+        let fill = style.fill.map_or_default(|fill| format!(" fill=\"{fill}\""));
         let classes = style.classes;
         let escaped = escape(&text);
         let _ = write!(self.text, "<tspan x=\"{x}\"{text_length}{classes}{fill}>{escaped}</tspan>");

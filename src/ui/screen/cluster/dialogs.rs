@@ -41,9 +41,7 @@ pub enum ClusterDialog {
 
 impl ClusterDialog {
     pub(super) fn undo_all(cx: &Context) -> Self {
-        Self::UndoAll(
-            cx.run.started.as_ref().map(|run| run.cluster.to_string()).unwrap_or_default(),
-        )
+        Self::UndoAll(cx.run.started.as_ref().map_or_default(|run| run.cluster.to_string()))
     }
 
     pub(crate) fn view(&self, live: &Live) -> DialogView {

@@ -62,7 +62,7 @@ fn for_change(cx: &Context) -> Vec<(StepStatus, &'static str)> {
 
 /// The run's steps, with `current` marked.
 pub(crate) fn for_steps(cx: &Context, current: Option<Step>) -> Vec<(StepStatus, &'static str)> {
-    let steps = cx.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
+    let steps = cx.run.started.as_ref().map_or_default(|s| s.steps.as_slice());
     steps.iter().map(|step| (status(cx, *step, current), step.title())).collect()
 }
 

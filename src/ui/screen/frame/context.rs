@@ -295,7 +295,7 @@ impl Context {
             return Some(Step::Preflight);
         }
 
-        let steps = self.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
+        let steps = self.run.started.as_ref().map_or_default(|s| s.steps.as_slice());
         steps.iter().copied().find(|step| !self.run.nodes.iter().all(|n| n.is_past(*step)))
     }
 

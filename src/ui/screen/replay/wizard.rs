@@ -47,7 +47,7 @@ fn logged_nodes(cx: &Context, answers: &Answers) -> Vec<WizardNode> {
 
     let mut nodes = Vec::new();
     for ((name, address), machine) in members.into_iter().zip(etcd::machines(cx, answers)) {
-        let via = answers.nodes.route(address).map(|route| route.via.clone()).unwrap_or_default();
+        let via = answers.nodes.route(address).map_or_default(|route| route.via.clone());
         let login = answers.nodes.logins.get(&address).and_then(logged_login);
         let survey = match machine.survey {
             SurveyState::Done(survey) => Some(*survey),

@@ -120,7 +120,7 @@ pub fn down_members(cx: &Context) -> Vec<&MemberStatus> {
 pub(crate) fn select_down_member(cx: &mut Context) {
     let mut down = down_members(cx);
     // Without a quorum, members that a planned fault has not touched can be down too.
-    let broken = cx.planned_fault().map(|fault| fault.nodes.as_slice()).unwrap_or_default();
+    let broken = cx.planned_fault().map_or_default(|fault| fault.nodes.as_slice());
     let is_broken = |member: &&MemberStatus| broken.iter().any(|node| node.as_str() == member.name);
     if down.iter().any(is_broken) {
         down.retain(is_broken);

@@ -83,7 +83,7 @@ fn success_summary(model: &Model, name: &ClusterName) -> Vec<String> {
 
 fn verdict(model: &Model, name: &ClusterName) -> String {
     let total = model.run.nodes.len();
-    let time = model.verdict_time().map(|time| format!(" at {time}")).unwrap_or_default();
+    let time = model.verdict_time().map_or_default(|time| format!(" at {time}"));
     let duration = units::duration(model.finished_ms.unwrap_or(model.run.ms));
     match verification_level(&model.run) {
         VerificationLevel::Healthy | VerificationLevel::Consistent
@@ -104,7 +104,7 @@ fn verdict(model: &Model, name: &ClusterName) -> String {
 }
 
 fn next_commands(model: &Model) -> Vec<String> {
-    let first = model.run.nodes.first().map(|n| n.plan.name.to_string()).unwrap_or_default();
+    let first = model.run.nodes.first().map_or_default(|n| n.plan.name.to_string());
     let cluster_arg = model.cluster_arg();
     let mut lines = vec![format!("  Open a shell  quorate shell {first} {cluster_arg}")];
     if model.run.course.is_some() && !model.lab_work().steps.is_empty() {

@@ -61,8 +61,7 @@ pub(crate) fn current(cx: &Context, live: &Live) -> Vec<DiagnosedFinding> {
     if shows_failure(cx, live) {
         of_run(&cx.run)
     } else if repair_options::has_fault(cx) {
-        let checked =
-            repair_options::current(cx, live).map(|options| options.findings).unwrap_or_default();
+        let checked = repair_options::current(cx, live).map_or_default(|options| options.findings);
         let departed = departed(cx, live, &checked);
         let screen = Screen { departed: departed.as_deref(), ..Screen::default() };
         worded(cx, &decide(as_detected(&checked), Occasion::Screen(screen)), &checked)

@@ -148,7 +148,7 @@ impl Edit {
     }
 
     fn candidates(&self, cx: &Context) -> Vec<(String, String)> {
-        self.file.as_ref().map(|file| proposal::candidates(cx, file)).unwrap_or_default()
+        self.file.as_ref().map_or_default(|file| proposal::candidates(cx, file))
     }
 
     fn take_selection(&mut self, cx: &Context, live: &Live) {

@@ -66,7 +66,7 @@ fn summary(cx: &Context, live: &Live, is_overlay: bool) -> &'static str {
 /// The entry after a column with its time. `width` excludes that column.
 fn lines(cx: &Context, entry: &JournalEntry, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let timestamp = Timestamp::from_second(entry.at_unix).ok();
-    let time = timestamp.map(|time| cx.local_time(time, TimeStyle::Second)).unwrap_or_default();
+    let time = timestamp.map_or_default(|time| cx.local_time(time, TimeStyle::Second));
 
     let mut lines = message_lines(cx, entry, theme, width);
     for (index, line) in lines.iter_mut().enumerate() {

@@ -378,7 +378,7 @@ impl ByHand {
     /// The problems that the checks have found. A replay has those of the shell first.
     fn problems<'a>(&self, cx: &'a Context) -> Vec<&'a Finding> {
         let Some(node) = self.node(cx) else { return Vec::new() };
-        let findings = self.watch_state(cx).map(|watch| watch.wrong.as_slice()).unwrap_or_default();
+        let findings = self.watch_state(cx).map_or_default(|watch| watch.wrong.as_slice());
         let findings = findings.iter().filter(|f| f.id != FindingId::StartWaits);
         let recorded = if self.is_replay() { node.overheard.last() } else { None };
         recorded.into_iter().chain(findings).collect()
@@ -716,7 +716,7 @@ impl Page<LabState> for ByHand {
     }
 
     fn status_line(&self, cx: &Context, lab: &LabState) -> String {
-        let name = self.node.as_ref().map(ToString::to_string).unwrap_or_default();
+        let name = self.node.as_ref().map_or_default(ToString::to_string);
         if let Some(reason) = &self.shell.ended {
             let keys = if self.is_setup() { "" } else { " Press Enter to go back." };
             return format!("The shell on {name} {reason}.{keys}");

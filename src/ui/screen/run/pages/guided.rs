@@ -272,7 +272,7 @@ impl Guided {
         }
 
         let choice = self.selected(cx, pacing);
-        choice.map(|choice| view::hint(cx, step, &choice)).unwrap_or_default()
+        choice.map_or_default(|choice| view::hint(cx, step, &choice))
     }
 }
 

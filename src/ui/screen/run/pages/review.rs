@@ -56,9 +56,7 @@ impl ReviewAction {
     pub fn title(self, cx: &Context) -> String {
         let title = match self {
             Self::Replace => {
-                return replaceable_node(cx)
-                    .map(|node| format!("Replace {node}"))
-                    .unwrap_or_default();
+                return replaceable_node(cx).map_or_default(|node| format!("Replace {node}"));
             }
             Self::Cancel if cx.capabilities.back.is_some() => "Back",
             Self::Cancel => "Leave",

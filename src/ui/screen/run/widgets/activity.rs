@@ -48,7 +48,7 @@ pub(crate) fn draw_below(above: Above, cx: &Context, theme: &Theme, area: Rect, 
     let tasks = TaskList::new(above, cx, node, rows);
 
     let name = names::of_node(cx, node.plan.name.as_str(), width);
-    let step = tasks.only_step.map(Step::title).unwrap_or_default();
+    let step = tasks.only_step.map_or_default(Step::title);
     let mut writer = Panel::new(name).subtitle(step).draw(theme, area, buf);
 
     let title = |task: &TaskState| task_lines(task, tasks.has_history, theme, width);

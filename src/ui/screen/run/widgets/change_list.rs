@@ -96,7 +96,7 @@ fn change_row<'a>(cx: &Context, change: &'a ChangeRow) -> Row<'a> {
             (StepStatus::Current, format!("{}{time}", activity(cx)))
         }
         ChangeStatus::Done { took_ms } => {
-            (StepStatus::Done, took_ms.map(units::seconds).unwrap_or_default())
+            (StepStatus::Done, took_ms.map_or_default(units::seconds))
         }
         ChangeStatus::NotNeeded => (StepStatus::Pending, "not needed".to_owned()),
     };

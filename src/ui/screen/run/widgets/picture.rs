@@ -208,8 +208,8 @@ fn place_labels(names: &[String], area: Rect) -> Option<Vec<Rect>> {
 
 /// Whether two labels in the same row are too close for a line between them.
 fn has_collision(labels: &[Rect]) -> bool {
-    let mut pairs = labels.iter().tuple_combinations();
-    pairs.any(|(a, b)| a.y == b.y && a.x.abs_diff(b.x) < a.width + LABEL_GAP)
+    let mut pairs = labels.iter().array_combinations();
+    pairs.any(|[a, b]| a.y == b.y && a.x.abs_diff(b.x) < a.width + LABEL_GAP)
 }
 
 /// Draws a dotted line between the labels with the indexes `from` and `to`, skipping the cells of

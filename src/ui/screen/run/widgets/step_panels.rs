@@ -193,10 +193,7 @@ fn frame(cx: &Context, theme: &Theme, step: Step, has_focus: bool, width: u16) -
         panel.emphasis(Emphasis::Warning).summary(count)
     } else if done == nodes.len() && cx.step() != Some(step) {
         let slowest = nodes.iter().filter_map(|node| took_ms(node, step)).max();
-        panel
-            .symbol(theme.ok())
-            .active(has_focus)
-            .summary(slowest.map(units::seconds).unwrap_or_default())
+        panel.symbol(theme.ok()).active(has_focus).summary(slowest.map_or_default(units::seconds))
     } else if has_begun || has_focus {
         panel.active(true).summary(count)
     } else {

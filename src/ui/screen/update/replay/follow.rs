@@ -24,7 +24,7 @@ use crate::{
 pub fn follow_replay(model: &mut Model) {
     // The pages look as they did in the run, but their commands are not offered.
     let intent = model.run.started.as_ref().map(|started| started.intent);
-    model.capabilities = intent.map(Capabilities::for_intent).unwrap_or_default();
+    model.capabilities = intent.map_or_default(Capabilities::for_intent);
     if model.source == Source::Engine {
         model.source = Source::Log;
     }
@@ -132,7 +132,7 @@ fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
     }
 
     let open = model.pages.lab.by_hand.open_task(model).map(|task| task.plan.id.clone());
-    let hints = model.run.node(&node).map(|n| n.hints.as_slice()).unwrap_or_default();
+    let hints = model.run.node(&node).map_or_default(|n| n.hints.as_slice());
     model.pages.lab.by_hand.hint =
         hints.iter().rfind(|(task, _)| Some(task) == open.as_ref()).map(|(_, hint)| *hint);
 }

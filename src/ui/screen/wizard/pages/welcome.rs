@@ -229,7 +229,7 @@ impl Form<Answers> for Welcome {
             MenuItem::ResumeDraft => {
                 // The draft's row goes away, and this one leads to its answers from now on.
                 self.focus.set(MenuItem::OwnServers);
-                self.unfinished.take().map(|draft| draft.restore(cx, answers)).unwrap_or_default()
+                self.unfinished.take().map_or_default(|draft| draft.restore(cx, answers))
             }
             MenuItem::Watch => answers.finish(Outcome::Watch),
             MenuItem::KnownCluster(file) => answers.finish(match self.cluster(file) {

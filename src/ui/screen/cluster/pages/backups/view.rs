@@ -104,7 +104,7 @@ fn footer(
     theme: &Theme,
     width: usize,
 ) -> Vec<Line<'static>> {
-    let path = page.selected_backup(cx, live).map(|entry| entry.path).unwrap_or_default();
+    let path = page.selected_backup(cx, live).map_or_default(|entry| entry.path);
     let mut lines = text::wrap_code(&path, width)
         .into_iter()
         .map(|row| Line::from(theme.muted(row)))

@@ -50,9 +50,7 @@ pub enum ClusterAction {
 impl ClusterAction {
     pub fn title(self, cx: &Context, live: &Live) -> String {
         match self {
-            Self::Fix(kind) => {
-                fixes::find(cx, live, kind).map(|offer| offer.title(cx)).unwrap_or_default()
-            }
+            Self::Fix(kind) => fixes::find(cx, live, kind).map_or_default(|offer| offer.title(cx)),
             Self::Commands => "Show the commands".to_owned(),
             Self::Backups => "Backups".to_owned(),
             Self::Shell => "Shell".to_owned(),
@@ -63,25 +61,23 @@ impl ClusterAction {
                 None => "Connect".to_owned(),
             },
             Self::Remove => {
-                let name = unlisted_members(cx).first().map(selector).unwrap_or_default();
+                let name = unlisted_members(cx).first().map_or_default(selector);
                 format!("Remove {name}")
             }
             Self::Change => "Make changes".to_owned(),
             Self::CheckAgain => "Check again".to_owned(),
             Self::Vitals => "Vital signs".to_owned(),
             Self::Leave => "Leave".to_owned(),
-            Self::Added(id) => added(cx, id).map(|entry| entry.title).unwrap_or_default(),
+            Self::Added(id) => added(cx, id).map_or_default(|entry| entry.title),
         }
     }
 
     /// The sentence below the menu while this action is selected.
     pub(super) fn description(self, cx: &Context, live: &Live) -> String {
-        let node = cx.selected().map(|node| node.plan.name.as_str()).unwrap_or_default();
+        let node = cx.selected().map_or_default(|node| node.plan.name.as_str());
         let sentence = match self {
             Self::Fix(kind) => {
-                return fixes::find(cx, live, kind)
-                    .map(|offer| offer.description(cx))
-                    .unwrap_or_default();
+                return fixes::find(cx, live, kind).map_or_default(|offer| offer.description(cx));
             }
             Self::Commands => "See what to run, and on which machine. Nothing is changed.",
             Self::Backups => "Save a verified snapshot, rehearse one, or restore one.",

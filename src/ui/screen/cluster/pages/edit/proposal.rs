@@ -56,15 +56,14 @@ pub(super) fn help(kind: EditKind, cx: &Context, live: &Live, file: &ClusterFile
         EditKind::Upgrade => format!(
             "{}The release comes from a folder on this computer or a mirror's URL; without either, \
              from etcd's release page.",
-            cx.version().map(|version| format!("The cluster runs {version}. ")).unwrap_or_default()
+            cx.version().map_or_default(|version| format!("The cluster runs {version}. "))
         ),
         EditKind::Setting => setting_help(file),
         EditKind::Renew => format!(
             "{}The new ones keep all names, and last as long as their CA unless you type a number. The old files are renamed, with the date added.",
             findings::served_expiry(cx, live)
                 .or_else(|| cx.certificate_expiry())
-                .map(|(day, _)| format!("The current ones expire {day}. "))
-                .unwrap_or_default()
+                .map_or_default(|(day, _)| format!("The current ones expire {day}. "))
         ),
         EditKind::Clients(_) => firewall::clients_help(live, file),
         EditKind::Monitoring => firewall::monitoring_help(live, file),

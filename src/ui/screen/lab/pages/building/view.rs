@@ -39,7 +39,7 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
 
 fn draw_progress(page: &Building, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let verb = if page.machines_exist { "Starting" } else { "Building" };
-    let time_left = page.time_left(cx).map(|left| estimate(left.as_secs())).unwrap_or_default();
+    let time_left = page.time_left(cx).map_or_default(|left| estimate(left.as_secs()));
     let panel = Panel::new(format!("{verb} the machines")).summary(time_left);
     let mut progress = panel.active(page.ended.is_none()).around(theme, writer, 2);
 

@@ -103,9 +103,7 @@ pub(super) fn next_task(
                 .collect();
         }
     }
-    current_task(page, cx)
-        .map(|task| current_rows(page, cx, lab, task, theme, width))
-        .unwrap_or_default()
+    current_task(page, cx).map_or_default(|task| current_rows(page, cx, lab, task, theme, width))
 }
 
 /// The current task with its command, which shares the task's row if there is room.
@@ -293,7 +291,7 @@ fn explain(
         lines.extend(wrap(first.key).map(|row| Line::from(theme.muted(row))));
         lines.extend(wrong_setting::lines(first, theme, width));
 
-        let diagnoses = page.node.as_ref().map(|node| cx.run.mistakes(node)).unwrap_or_default();
+        let diagnoses = page.node.as_ref().map_or_default(|node| cx.run.mistakes(node));
         if let Some(found) = diagnoses.iter().find(|d| d.value(placeholder::key) == Some(first.key))
         {
             lines.extend(wrap(&found.finding().cause).map(|row| Line::from(theme.muted(row))));

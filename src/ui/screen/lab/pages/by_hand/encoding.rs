@@ -78,7 +78,7 @@ fn encode_control(ch: char) -> Vec<u8> {
 fn encode_function_key(n: u8) -> Vec<u8> {
     let numbers = [15, 17, 18, 19, 20, 21, 23, 24];
     let number = usize::from(n).checked_sub(5).and_then(|index| numbers.get(index));
-    number.map(|number| format!("\x1b[{number}~").into_bytes()).unwrap_or_default()
+    number.map_or_default(|number| format!("\x1b[{number}~").into_bytes())
 }
 
 /// Pasted text as sent to the shell: without escapes, and bracketed if the shell asks for it.

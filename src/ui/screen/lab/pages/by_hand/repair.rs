@@ -83,13 +83,13 @@ fn advice(
     width: usize,
 ) -> Vec<Line<'static>> {
     let wrap = |text: &str| text::wrap(text, width, "", "");
-    let help = help::for_fault(cx, lab).map(|help| wrap(&help)).unwrap_or_default();
+    let help = help::for_fault(cx, lab).map_or_default(|help| wrap(&help));
     let next_action = if let Some(command) = repair_shell::next_command(cx, lab) {
         shell_rows::wrap(&command, "", width)
     } else if repair_shell::guided_repair(lab).is_some() {
         wrap("Press F2, then g: guided mode shows each command, on the right node.")
     } else {
-        remedy(page, lab).map(|remedy| wrap(&remedy)).unwrap_or_default()
+        remedy(page, lab).map_or_default(|remedy| wrap(&remedy))
     };
 
     let help = help.into_iter().map(|row| Line::styled(row, theme.warn));

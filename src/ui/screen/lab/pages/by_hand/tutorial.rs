@@ -108,8 +108,7 @@ fn task(
     width: usize,
 ) -> Vec<Line<'static>> {
     let Some(exam) = &exercise.exam else { return Vec::new() };
-    let mut lines =
-        exam::rejection_reason(lab).map(|text| warning(&text, theme, width)).unwrap_or_default();
+    let mut lines = exam::rejection_reason(lab).map_or_default(|text| warning(&text, theme, width));
 
     let nodes = cx.run.nodes.iter().take(exam.members).map(|node| &node.plan);
     let nodes: Vec<_> = nodes.map(|node| format!("{} {}", node.name, node.address)).collect();

@@ -131,7 +131,7 @@ fn draw_shell(page: &ByHand, cx: &Context, theme: &Theme, areas: Areas, buf: &mu
     } else {
         ""
     };
-    let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
+    let node = page.node.as_ref().map_or_default(ToString::to_string);
     let panel = Panel::new(format!("{}@{node}", page.user(cx)))
         .subtitle(if page.recording.is_some() { "recording" } else { "" })
         .summary(hint)
@@ -268,7 +268,7 @@ pub(super) fn draw_sidebar(
         write_wrapped(writer, " ", plain);
     }
 
-    let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
+    let node = page.node.as_ref().map_or_default(ToString::to_string);
     write_wrapped(writer, "To work in a terminal of your own:", plain);
     write_wrapped(writer, &format!("quorate shell {node} {}", cx.cluster_arg()), theme.strong);
     write_wrapped(writer, " ", plain);

@@ -77,7 +77,7 @@ fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let number = cx.run.plan.as_ref().map(|plan| format!("plan {plan}")).unwrap_or_default();
+    let number = cx.run.plan.as_ref().map_or_default(|plan| format!("plan {plan}"));
     let panel = Panel::new(plan_heading(cx)).subtitle(number).active(true);
 
     let width = writer.width().saturating_sub(4);

@@ -99,7 +99,7 @@ fn plan_details(cx: &Context) -> Vec<String> {
 }
 
 fn saving_help(cx: &Context) -> Vec<String> {
-    let name = cx.run.started.as_ref().map(|run| run.cluster.to_string()).unwrap_or_default();
+    let name = cx.run.started.as_ref().map_or_default(|run| run.cluster.to_string());
     let plan = cx.run.plan.clone().unwrap_or_default();
     vec![
         "Save the plan writes".to_owned(),

@@ -130,7 +130,7 @@ impl Event<'_> {
             Self::Leader { name, term, is_new } => {
                 let name = names::of_node(cx, name, width.saturating_sub(VERB_WIDTH));
                 let verb = if is_new { "was elected leader" } else { "is the leader" };
-                let term = term.map(|term| format!(", in term {term}")).unwrap_or_default();
+                let term = term.map_or_default(|term| format!(", in term {term}"));
                 let words = format!(" {verb}{term}");
                 let fits = text::width(&name) + words.len() <= width;
                 let words = if fits { words } else { " leads".to_owned() };

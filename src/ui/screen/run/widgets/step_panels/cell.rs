@@ -133,7 +133,7 @@ impl Cells<'_> {
             return self.done(&["by you"], "");
         }
 
-        let took = took_ms(node, self.step).map(units::seconds).unwrap_or_default();
+        let took = took_ms(node, self.step).map_or_default(units::seconds);
         let changed = self.changed_tasks(node);
         match self.step {
             Step::Install => self.installed(node, &took),
@@ -149,7 +149,7 @@ impl Cells<'_> {
             }
             Step::Configure if changed.contains(&task_name::SETTINGS) => {
                 let total = self.cx.run.activities.settings(&node.plan.name);
-                let settings = total.map(|total| count(total, "setting")).unwrap_or_default();
+                let settings = total.map_or_default(|total| count(total, "setting"));
                 self.done(&[&settings, "written"], ENV_FILE)
             }
             Step::Start if self.has_details => self.done(&["up"], &took),

@@ -93,10 +93,10 @@ pub(crate) fn duplicate_keys(rows: &[Row<'_>]) -> Option<(String, String)> {
         .filter(|row| row.address.is_some())
         .filter_map(|row| Some((&row.name, row.key?)))
         .collect();
-    let ((first, _), (second, _)) = members
+    let [(first, _), (second, _)] = members
         .into_iter()
-        .tuple_combinations()
-        .find(|((_, a), (_, b))| a.presented.fingerprint == b.presented.fingerprint)?;
+        .array_combinations()
+        .find(|[(_, a), (_, b)]| a.presented.fingerprint == b.presented.fingerprint)?;
     Some((first.clone(), second.clone()))
 }
 

@@ -82,7 +82,7 @@ pub(crate) fn tried_user(answers: &Answers) -> Option<&(String, UserSource)> {
 /// Proposes the user that ssh would choose.
 pub(crate) fn suggest_user(answers: &mut Answers) {
     if answers.access.user().is_empty() {
-        let user = tried_user(answers).map(|(user, _)| user.clone()).unwrap_or_default();
+        let user = tried_user(answers).map_or_default(|(user, _)| user.clone());
         answers.access.account.user_field.suggest(&user);
     }
 }

@@ -21,7 +21,7 @@ impl State {
 
     /// The blank row at the end.
     pub(crate) fn last_row(&self) -> RowId {
-        self.rows.last().map(|row| row.id).unwrap_or_default()
+        self.rows.last().map_or_default(|row| row.id)
     }
 
     /// Accepts the text in a field, where a line or an address can be a list. A mistake stays in

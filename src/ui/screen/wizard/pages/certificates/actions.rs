@@ -115,8 +115,7 @@ fn use_folder(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
 /// Requests certificates for the members without a valid one. If all have one, requests new ones
 /// for all.
 pub(super) fn request(cx: &mut Context, answers: &Answers) -> Vec<Effect> {
-    let columns =
-        folder_contents(answers).map(|contents| contents.columns.as_slice()).unwrap_or_default();
+    let columns = folder_contents(answers).map_or_default(|contents| contents.columns.as_slice());
     let lacking: Vec<_> = columns.iter().filter(|column| !column.serves()).collect();
     let members: Vec<_> = lacking.iter().map(|column| column.member.clone()).collect();
     let problems = lacking

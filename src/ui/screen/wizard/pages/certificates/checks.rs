@@ -84,7 +84,7 @@ fn table_header(contents: &FolderContents, column_width: usize, theme: &Theme) -
 fn cell(requirement: Option<&Requirement>, column_width: usize, theme: &Theme) -> Line<'static> {
     let symbol =
         theme.verdict(requirement.map_or(Verdict::Wrong, |requirement| requirement.verdict));
-    let brief = requirement.map(|requirement| requirement.brief.as_str()).unwrap_or_default();
+    let brief = requirement.map_or_default(|requirement| requirement.brief.as_str());
     let brief = shorten(brief, column_width.saturating_sub(3));
     Line::from(vec![symbol, theme.muted(format!(" {brief}"))])
 }

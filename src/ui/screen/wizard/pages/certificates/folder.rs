@@ -60,7 +60,7 @@ pub(super) fn draw(
     writer: &mut RowWriter<'_>,
 ) {
     let rows = Panel::measure(writer, |writer| draw_content(form, cx, answers, theme, writer));
-    let counts = folder_contents(answers).map(describe_counts).unwrap_or_default();
+    let counts = folder_contents(answers).map_or_default(describe_counts);
     let panel = Panel::new("Certificates").summary(counts).active(form.is_active());
     let mut writer = panel.around(theme, writer, rows);
     draw_content(form, cx, answers, theme, &mut writer);

@@ -67,7 +67,7 @@ pub(super) fn draw(cx: &Context, state: &State, theme: &Theme, writer: &mut RowW
         checks::draw(contents, theme, writer);
     };
 
-    let folder = cx.computer.current_dir.as_ref().map(|path| cx.path(path)).unwrap_or_default();
+    let folder = cx.computer.current_dir.as_ref().map_or_default(|path| cx.path(path));
     let rows = Panel::measure(writer, content);
     content(&mut Panel::new(folder).around(theme, writer, rows));
 }

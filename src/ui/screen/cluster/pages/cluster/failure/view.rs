@@ -106,7 +106,7 @@ fn panel_summary(
     cx: &Context,
     theme: &Theme,
 ) -> Line<'static> {
-    let id = problem.map(|problem| problem.id.as_str()).unwrap_or_default();
+    let id = problem.map_or_default(|problem| problem.id.as_str());
     let mut summary = Line::from(theme.muted(match problems(cx).len() {
         0 | 1 if id.is_empty() => theme.key_hint("l: log").to_owned(),
         0 | 1 => format!("quorate explain {id}"),
@@ -144,9 +144,9 @@ fn describe_problem(
     available: usize,
 ) -> Vec<Row> {
     let cells = width.saturating_sub(LABEL_WIDTH);
-    let field = |get: fn(&Problem) -> &str| problem.map(get).unwrap_or_default();
+    let field = |get: fn(&Problem) -> &str| problem.map_or_default(get);
     let cause = section("Cause", field(|problem| &problem.cause), cells);
-    let ruled_out = problem.map(|problem| problem.ruled_out.join(" · ")).unwrap_or_default();
+    let ruled_out = problem.map_or_default(|problem| problem.ruled_out.join(" · "));
     let mut ruled_out = section("Ruled out", &ruled_out, cells);
     let mut remedy = section("Remedy", field(|problem| &problem.remedy), cells);
     let mut changed = section("Changed", &describe_changes(cx), cells);
@@ -174,8 +174,7 @@ fn describe_problem(
 
     let others = cause.len() + ruled_out.len() + changed.len() + safe_to_leave.len();
     let max_rows = available.saturating_sub(others + remedy.len());
-    let evidence =
-        problem.map(|problem| evidence_lines(problem, cells, max_rows)).unwrap_or_default();
+    let evidence = problem.map_or_default(|problem| evidence_lines(problem, cells, max_rows));
 
     let mut lines: Vec<Row> = [cause, evidence, ruled_out, remedy, changed, safe_to_leave]
         .into_iter()
@@ -253,8 +252,7 @@ pub(super) fn describe_action(
     let entry = |title: &str, description: &str| (title.to_owned(), Some(description.to_owned()));
     match action {
         FailureAction::Fix(kind) => fixes::find(cx, live, kind)
-            .map(|offer| entry(&offer.title(cx), offer.note()))
-            .unwrap_or_default(),
+            .map_or_default(|offer| entry(&offer.title(cx), offer.note())),
         FailureAction::Commands => entry("Show the commands", "to repair it by hand"),
         FailureAction::Retry if cx.was_stopped() => entry("Continue", "from where you stopped"),
         FailureAction::Retry => entry("Try again", "once you have fixed it"),
@@ -264,10 +262,10 @@ pub(super) fn describe_action(
         FailureAction::CorrectNodes => entry("Change the machines", "correct or remove one"),
         FailureAction::Remedy(index) => {
             let remedy = page.remedies(cx).get(index);
-            remedy.map(|remedy| entry(&remedy.title(), &remedy.cost())).unwrap_or_default()
+            remedy.map_or_default(|remedy| entry(&remedy.title(), &remedy.cost()))
         }
         FailureAction::Shell => {
-            let node = cx.selected().map(|n| n.plan.name.to_string()).unwrap_or_default();
+            let node = cx.selected().map_or_default(|n| n.plan.name.to_string());
             (format!("Shell on {node}"), None)
         }
         FailureAction::Watch(_) => ("See this step succeed".to_owned(), None),
@@ -298,7 +296,7 @@ pub(crate) fn ticket_text(page: &FailurePanel, cx: &Context) -> Vec<String> {
 
     lines.push(format!("Changed: {}", describe_changes(cx)));
     if let Some(started) = &cx.run.started {
-        let plan = cx.run.plan.as_ref().map(|plan| format!("Plan {plan}, ")).unwrap_or_default();
+        let plan = cx.run.plan.as_ref().map_or_default(|plan| format!("Plan {plan}, "));
         lines.push(format!(
             "{plan}{}, cluster {}, quorate {}.",
             started.cluster, started.cluster_id, started.quorate
