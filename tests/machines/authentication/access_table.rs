@@ -257,7 +257,7 @@ impl<'a> Trial<'a> {
             "a member's certificate" => vec![Holder { is_member: true, ..beside_ca(N2, None) }],
             // The page forbids a role for the gateway's user.
             "`operator`" => {
-                let user = Some("operator").filter(|_| self.certificates != Certificates::ClientCa);
+                let user = (self.certificates != Certificates::ClientCa).then_some("operator");
                 vec![beside_ca("operator", user)]
             }
             "`backup`, `apiserver-etcd-client`" => vec![
