@@ -1,6 +1,7 @@
 //! What older versions stored, opened by today's program: one module for each version's folder in
 //! `tests/fixtures`, and their helpers.
 
+mod every_log;
 mod v0_1;
 mod v0_2_dev;
 mod v0_3;
