@@ -1,12 +1,14 @@
 //! Sends HTTPS requests to etcd over any [`ByteStream`], using mutual TLS with the cluster's CA only.
 //! A cluster that has no TLS gets plain HTTP.
 //!
-//! This minimal HTTP/1.1 client covers etcd's JSON gateway, `/version`, `/health` and `/metrics`.
+//! The client covers etcd's JSON gateway, `/version`, `/health` and `/metrics`.
 //! In TLS 1.3, the handshake completes before the server checks the client certificate, so only a
 //! response proves that the connection works.
 
+mod pipeline;
+
 use std::{
-    io::{self, BufRead, BufReader, ErrorKind, Read, Write},
+    io::{self, ErrorKind, Read, Write},
     net::IpAddr,
 };
 
@@ -18,15 +20,9 @@ use openssl::{
     x509::{X509, X509VerifyResult, store::X509StoreBuilder, verify::X509VerifyFlags},
 };
 
+use self::pipeline::Pipeline;
 use super::ByteStream;
 use crate::cluster::Secret;
-
-/// For comparison, etcd's `/metrics` is about 100 KiB.
-const MAX_BODY_BYTES: usize = 4 * 1024 * 1024;
-const MAX_LINE_BYTES: u64 = 16 * 1024;
-const MAX_HEADERS: usize = 100;
-/// The limit on responses with a 1xx status before the final one.
-const MAX_INTERIM_RESPONSES: usize = 8;
 
 /// A client with a certificate from the cluster's CA, built once and shared by all connections.
 #[derive(Clone)]
@@ -255,12 +251,6 @@ impl<W: ByteStream> Transport<W> {
     }
 }
 
-impl<W: ByteStream> Read for Transport<W> {
-    fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
-        self.bytes().read(buf)
-    }
-}
-
 /// A connection whose TLS handshake has started but not finished.
 pub struct PendingHandshake<W: ByteStream> {
     stream: Transport<W>,
@@ -288,7 +278,7 @@ impl<W: ByteStream> PendingHandshake<W> {
     ) -> Result<Connection<W>, HttpsError> {
         let Self { stream: mut transport, host } = self;
         let Transport::Tls(stream) = &mut transport else {
-            return Ok(Connection { stream: BufReader::new(transport), host });
+            return Ok(Connection { transport, pipeline: Pipeline::new(host) });
         };
         stream.get_mut().reads_enabled = true;
         let connected = stream.connect();
@@ -305,21 +295,21 @@ impl<W: ByteStream> PendingHandshake<W> {
             }
             return Err(map_ssl_error(&error));
         }
-        Ok(Connection { stream: BufReader::new(transport), host })
+        Ok(Connection { transport, pipeline: Pipeline::new(host) })
     }
 }
 
 /// `Accept` keeps etcd's gateway from acting as its own user, but makes etcd log a warning. So it is
 /// left out where authentication would refuse the request anyway, for the certificate's common name.
 /// Only the gateway at `/v3/` refuses that, not the one of etcd 3.3.
-fn accept_header(path: &str, presents_common_name: bool) -> &'static str {
-    if presents_common_name && path.starts_with("/v3/") { "" } else { "Accept: */*\r\n" }
+fn needs_accept(path: &str, presents_common_name: bool) -> bool {
+    !(presents_common_name && path.starts_with("/v3/"))
 }
 
 /// An open connection that can be reused for several requests.
 pub struct Connection<W: ByteStream> {
-    stream: BufReader<Transport<W>>,
-    host: IpAddr,
+    transport: Transport<W>,
+    pipeline: Pipeline,
 }
 
 impl<W: ByteStream> Connection<W> {
@@ -338,11 +328,12 @@ impl<W: ByteStream> Connection<W> {
     /// # Errors
     /// If the request cannot be sent. The connection is then unusable.
     pub fn write_request(&mut self, request: &Request) -> Result<(), HttpsError> {
-        self.write_with_headers(request, accept_header(&request.path, self.presents_common_name()))
+        let with_accept = needs_accept(&request.path, self.presents_common_name());
+        self.pipeline.write(self.transport.bytes(), request, with_accept)
     }
 
     fn presents_common_name(&self) -> bool {
-        let Transport::Tls(stream) = self.stream.get_ref() else { return false };
+        let Transport::Tls(stream) = &self.transport else { return false };
         let certificate = stream.ssl().certificate();
         certificate
             .is_some_and(|cert| cert.subject_name().entries_by_nid(Nid::COMMONNAME).count() > 0)
@@ -353,31 +344,8 @@ impl<W: ByteStream> Connection<W> {
     /// # Errors
     /// If no valid response arrives. The connection is then unusable.
     pub fn send_without_accept(&mut self, request: &Request) -> Result<Response, HttpsError> {
-        self.write_with_headers(request, "")?;
+        self.pipeline.write(self.transport.bytes(), request, false)?;
         self.read_response()
-    }
-
-    fn write_with_headers(&mut self, request: &Request, headers: &str) -> Result<(), HttpsError> {
-        let body = request.body.as_deref().unwrap_or_default();
-        let host = match self.host {
-            IpAddr::V4(ip) => ip.to_string(),
-            IpAddr::V6(ip) => format!("[{ip}]"),
-        };
-        let length = match &request.body {
-            Some(body) => {
-                format!("Content-Type: application/json\r\nContent-Length: {}\r\n", body.len())
-            }
-            None => String::new(),
-        };
-        let Request { method, path, .. } = request;
-        let text =
-            format!("{method} {path} HTTP/1.1\r\nHost: {host}\r\n{headers}{length}\r\n{body}");
-
-        let stream = self.stream.get_mut().bytes();
-        stream
-            .write_all(text.as_bytes())
-            .and_then(|()| stream.flush())
-            .map_err(|e| map_io_error(&e))
     }
 
     /// Reads the response to the oldest pending request.
@@ -385,114 +353,7 @@ impl<W: ByteStream> Connection<W> {
     /// # Errors
     /// If no valid response arrives. The connection is then unusable.
     pub fn read_response(&mut self) -> Result<Response, HttpsError> {
-        read_response(&mut self.stream)
-    }
-}
-
-/// Reads exactly one response, leaving later bytes in `reader`.
-fn read_response(reader: &mut impl BufRead) -> Result<Response, HttpsError> {
-    for _ in 0..=MAX_INTERIM_RESPONSES {
-        let status = parse_status(&read_line(reader)?)?;
-        let headers = read_headers(reader)?;
-        let header = |name: &str| {
-            headers.iter().find(|(n, _)| n.eq_ignore_ascii_case(name)).map(|(_, v)| v.as_str())
-        };
-        let chunked =
-            header("transfer-encoding").is_some_and(|v| v.eq_ignore_ascii_case("chunked"));
-
-        let body = match (status, chunked, header("content-length")) {
-            (100..200, ..) => continue,
-            (204 | 304, ..) => Vec::new(),
-            (_, true, _) => read_chunked_body(reader)?,
-            (_, false, Some(length)) => {
-                let length: usize = length
-                    .parse()
-                    .map_err(|_| HttpsError::Http(format!("a length of {length:?}")))?;
-                read_bytes(reader, check_body_size(length)?)?
-            }
-            (_, false, None) => {
-                let mut body = Vec::new();
-                let limit = u64::try_from(MAX_BODY_BYTES).unwrap_or(u64::MAX);
-                reader.take(limit).read_to_end(&mut body).map_err(|e| map_io_error(&e))?;
-                body
-            }
-        };
-        return Ok(Response { status, body });
-    }
-    Err(HttpsError::Http(format!("more than {MAX_INTERIM_RESPONSES} interim responses")))
-}
-
-fn parse_status(line: &str) -> Result<u16, HttpsError> {
-    let code = line.strip_prefix("HTTP/1.").and_then(|rest| rest.split(' ').nth(1));
-    code.and_then(|code| code.parse().ok()).ok_or_else(|| {
-        HttpsError::Http(format!(
-            "it begins with {:?}",
-            crate::base::sanitize::line(line.as_bytes())
-        ))
-    })
-}
-
-fn read_headers(reader: &mut impl BufRead) -> Result<Vec<(String, String)>, HttpsError> {
-    let mut headers = Vec::new();
-    loop {
-        let line = read_line(reader)?;
-        if line.is_empty() {
-            return Ok(headers);
-        }
-        if headers.len() >= MAX_HEADERS {
-            return Err(HttpsError::Http(format!("more than {MAX_HEADERS} headers")));
-        }
-        if let Some((name, value)) = line.split_once(':') {
-            headers.push((name.trim().to_owned(), value.trim().to_owned()));
-        }
-    }
-}
-
-fn read_chunked_body(reader: &mut impl BufRead) -> Result<Vec<u8>, HttpsError> {
-    let mut body = Vec::new();
-    loop {
-        let line = read_line(reader)?;
-        let digits = line.split(';').next().unwrap_or_default().trim();
-        let size = usize::from_str_radix(digits, 16)
-            .map_err(|_| HttpsError::Http(format!("a chunk of {digits:?} bytes")))?;
-        if size == 0 {
-            read_headers(reader)?;
-            return Ok(body);
-        }
-        check_body_size(body.len().saturating_add(size))?;
-        body.append(&mut read_bytes(reader, size)?);
-        read_bytes(reader, 2)?;
-    }
-}
-
-fn check_body_size(size: usize) -> Result<usize, HttpsError> {
-    if size > MAX_BODY_BYTES {
-        Err(HttpsError::Http(format!("a body of {size} bytes")))
-    } else {
-        Ok(size)
-    }
-}
-
-fn read_bytes(reader: &mut impl BufRead, size: usize) -> Result<Vec<u8>, HttpsError> {
-    let mut bytes = vec![0; size];
-    reader.read_exact(&mut bytes).map_err(|e| map_io_error(&e))?;
-    Ok(bytes)
-}
-
-fn read_line(reader: &mut impl BufRead) -> Result<String, HttpsError> {
-    let mut bytes = Vec::new();
-    reader
-        .by_ref()
-        .take(MAX_LINE_BYTES)
-        .read_until(b'\n', &mut bytes)
-        .map_err(|e| map_io_error(&e))?;
-    match bytes.strip_suffix(b"\n") {
-        Some(line) => {
-            let line = line.strip_suffix(b"\r").unwrap_or(line);
-            Ok(String::from_utf8_lossy(line).into_owned())
-        }
-        None if bytes.is_empty() => Err(HttpsError::Closed),
-        None => Err(HttpsError::Http("a line without an end".to_owned())),
+        self.pipeline.read(self.transport.bytes())
     }
 }
 
@@ -532,12 +393,6 @@ mod tests {
     use super::*;
     use crate::cluster::EtcdVersion;
 
-    fn parse(text: &str) -> Result<(u16, String), HttpsError> {
-        // Deliver one byte at a time, like a slow network.
-        let mut bytes = BufReader::with_capacity(1, text.as_bytes());
-        read_response(&mut bytes).map(|r| (r.status, String::from_utf8(r.body).unwrap()))
-    }
-
     #[test]
     fn no_request_can_pass_as_the_gateways_own_user() {
         for (version, presents_common_name, needs_header) in [
@@ -547,43 +402,7 @@ mod tests {
             ("3.4.23", false, true),
         ] {
             let path = format!("{}/kv/range", version.parse::<EtcdVersion>().unwrap().gateway());
-            let header = accept_header(&path, presents_common_name);
-            assert_eq!(header.starts_with("Accept"), needs_header, "{version}");
-        }
-    }
-
-    #[test]
-    fn interim_responses_have_a_limit() {
-        let text = "HTTP/1.1 100 Continue\r\n\r\n".repeat(99) + "HTTP/1.1 204 No Content\r\n\r\n";
-        assert_eq!(parse(&text), Err(HttpsError::Http("more than 8 interim responses".to_owned())));
-    }
-
-    #[test]
-    fn reads_exactly_one_response() {
-        let ok = |status, body: &str| Ok((status, body.to_owned()));
-        for (text, want) in [
-            ("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhiNEXT", ok(200, "hi")),
-            ("HTTP/1.1 503 No\r\ncontent-length:0\r\n\r\n", ok(503, "")),
-            (
-                "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3;x\r\nabc\r\nA\r\n0123456789\r\n0\r\nT: 1\r\n\r\nNEXT",
-                ok(200, "abc0123456789"),
-            ),
-            ("HTTP/1.1 204 No Content\r\n\r\nNEXT", ok(204, "")),
-            (
-                "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\nx",
-                ok(200, "x"),
-            ),
-            ("HTTP/1.0 200 OK\n\nto the end", ok(200, "to the end")),
-            ("", Err(HttpsError::Closed)),
-            ("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhi", Err(HttpsError::Closed)),
-            ("\u{15}\u{3}", Err(HttpsError::Http("a line without an end".to_owned()))),
-            ("SSH-2.0-x\r\n", Err(HttpsError::Http("it begins with \"SSH-2.0-x\"".to_owned()))),
-            (
-                "HTTP/1.1 200 OK\r\nContent-Length: 99999999999\r\n\r\n",
-                Err(HttpsError::Http("a body of 99999999999 bytes".to_owned())),
-            ),
-        ] {
-            assert_eq!(parse(text), want, "{text}");
+            assert_eq!(needs_accept(&path, presents_common_name), needs_header, "{version}");
         }
     }
 }
