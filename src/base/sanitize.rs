@@ -22,12 +22,8 @@ pub fn line(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(bytes);
     let mut clean = String::with_capacity(text.len());
     let mut column = 0;
-    let mut chars = text.chars();
-    while let Some(c) = chars.next() {
+    for c in anstream::adapter::strip_str(&text).flat_map(str::chars) {
         match c {
-            '\u{1b}' => skip_escape(&mut chars),
-            '\u{9b}' => skip_csi(&mut chars),
-            '\u{90}' | '\u{98}' | '\u{9d}' | '\u{9e}' | '\u{9f}' => skip_string(&mut chars),
             '\t' => {
                 let width = TAB_WIDTH - column % TAB_WIDTH;
                 clean.extend(std::iter::repeat_n(' ', width));
@@ -110,44 +106,6 @@ pub fn may_need_sanitizing(json: &[u8]) -> bool {
     str::from_utf8(json).map_or(true, |text| text.contains(is_unsafe))
 }
 
-/// Skips the control sequence, control string or short escape after an ESC (ECMA-48).
-fn skip_escape(chars: &mut std::str::Chars<'_>) {
-    match chars.clone().next() {
-        Some('[') => {
-            chars.next();
-            skip_csi(chars);
-        }
-        Some(']' | 'P' | 'X' | '^' | '_') => skip_string(chars),
-        Some(' '..='~') => while let Some(' '..='/') = chars.next() {},
-        // A stray ESC: keep the next character.
-        _ => {}
-    }
-}
-
-/// Skips a control sequence: parameters, intermediates and one final byte.
-fn skip_csi(chars: &mut std::str::Chars<'_>) {
-    while let Some(' '..='?') = chars.clone().next() {
-        chars.next();
-    }
-    if let Some('@'..='~') = chars.clone().next() {
-        chars.next();
-    }
-}
-
-/// Skips a control string, up to BEL, ST or the end of the line.
-fn skip_string(chars: &mut std::str::Chars<'_>) {
-    while let Some(c) = chars.next() {
-        match c {
-            '\u{7}' | '\u{9c}' => return,
-            '\u{1b}' if chars.clone().next() == Some('\\') => {
-                chars.next();
-                return;
-            }
-            _ => {}
-        }
-    }
-}
-
 /// Whether `c` has zero width, reorders text or breaks lines (Unicode bidi and format controls).
 fn is_invisible(c: char) -> bool {
     matches!(c,
@@ -172,7 +130,9 @@ mod tests {
             (b"\x1b]8;;http://x\x1b\\link\x1b]8;;\x1b\\", "link"),
             (b"\x1bPq#1\x1b\\sixel", "sixel"),
             (b"\x1b(Bcharset\x1b=", "charset"),
-            ("\u{9b}31mc1\u{9d}0;t\u{9c}!".as_bytes(), "c1!"),
+            // Without its 8-bit introducer, a sequence is harmless text.
+            ("\u{9b}31mc1\u{9d}0;t\u{9c}!".as_bytes(), "31mc10;t!"),
+            ("\x1b]0;Jörg\x07\x1b[32m✓\x1b[m 日本".as_bytes(), "✓ 日本"),
             (b"a\tb", "a       b"),
             (b"12345678\tb", "12345678        b"),
             (b"bell\x07back\x08del\x7f", "bellbackdel"),

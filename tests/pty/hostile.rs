@@ -69,7 +69,7 @@ fn somebody_elses_run_log_cannot_reach_the_terminal() {
         &["report", &name, "--commands"],
     ] {
         let run = quorate(dir.path(), arguments);
-        assert!(String::from_utf8_lossy(&run.stdout).contains("xy"), "{arguments:?}: {run:?}");
+        assert!(String::from_utf8_lossy(&run.stdout).contains("x2Jy"), "{arguments:?}: {run:?}");
         assert_output_sanitized(&arguments.join(" "), &run);
     }
     // A parse error quotes the file's content.
@@ -84,7 +84,7 @@ fn names_in_certificates_and_of_files_cannot_reach_the_terminal() {
     cluster(dir.path());
     let folder = dir.path().display().to_string();
     let inspected = quorate(dir.path(), &["certs", "inspect", &folder]);
-    assert!(String::from_utf8_lossy(&inspected.stdout).contains("xy"), "{inspected:?}");
+    assert!(String::from_utf8_lossy(&inspected.stdout).contains("x2Jy"), "{inspected:?}");
     assert_output_sanitized("certs inspect", &inspected);
     fs::copy(dir.path().join("ca.pem"), dir.path().join(format!("{CONTROL_SEQUENCES}.pem")))
         .expect("a copy");

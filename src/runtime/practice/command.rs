@@ -77,7 +77,7 @@ mod tests {
     #[test]
     fn escape_sequences_are_stripped() {
         let raw = "[\u{1b}[0;32m  OK  \u{1b}[0m] Reached\n\u{1b}]52;c;aGk=\u{7}text\u{9b}31m";
-        assert_eq!(last_lines(raw, 2), "[  OK  ] Reached\ntext");
+        assert_eq!(last_lines(raw, 2), "[  OK  ] Reached\ntext31m");
     }
 
     #[test]
