@@ -1,11 +1,15 @@
 //! Lessons on the screen: paragraphs with emphasis, and code that keeps its line breaks.
 
+use itertools::Itertools;
 use ratatui::text::{Line, Span};
+use textwrap::{core::Word, wrap_algorithms::wrap_first_fit};
 
 use crate::{
     logic::training::lesson::Block,
     ui::screen::kit::{RowWriter, Theme, text},
 };
+
+const MARKS: [char; 2] = ['*', '`'];
 
 /// Writes the blocks, with a blank line between them.
 pub(crate) fn write(writer: &mut RowWriter<'_>, theme: &Theme, blocks: &[Block<'_>]) {
@@ -30,28 +34,27 @@ pub(crate) fn lines(block: &Block<'_>, theme: &Theme, cells: usize) -> Vec<Line<
 
 /// Wraps text; words in `*`, `**` or backticks become bold.
 fn wrap_with_emphasis(text: &str, theme: &Theme, cells: usize) -> Vec<Line<'static>> {
-    let mut lines = vec![Line::default()];
+    let text = text.replace("**", "*");
+    let words = text.split_whitespace().map(|word| {
+        let width = word.split(MARKS).map(text::width).sum();
+        Word { word, width, whitespace: " ", penalty: "" }
+    });
+
     let mut bold = false;
-    for word in text.replace("**", "*").split_whitespace() {
-        let spans = word_spans(word, &mut bold, theme);
-        let width: usize = spans.iter().map(Span::width).sum();
-        let Some(last) = lines.last_mut() else { break };
-        if last.width() > 0 && last.width() + 1 + width > cells {
-            lines.push(Line::from(spans));
-        } else {
-            if last.width() > 0 {
-                last.push_span(" ");
-            }
-            last.extend(spans);
-        }
-    }
-    lines
+    let to_line = |row: &[Word<'_>]| {
+        let words = row.iter().map(|word| word_spans(word, &mut bold, theme));
+        Itertools::intersperse(words, vec![Span::raw(" ")]).flatten().collect()
+    };
+    wrap_first_fit(&words.collect_vec(), &[text::cells(cells).into()])
+        .into_iter()
+        .map(to_line)
+        .collect()
 }
 
 /// Splits `word` at its emphasis marks. Each toggles `bold`, which carries over to the next word.
 fn word_spans(word: &str, bold: &mut bool, theme: &Theme) -> Vec<Span<'static>> {
     let mut spans = Vec::new();
-    for (index, piece) in word.split(['*', '`']).enumerate() {
+    for (index, piece) in word.split(MARKS).enumerate() {
         if index > 0 {
             *bold = !*bold;
         }

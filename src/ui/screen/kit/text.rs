@@ -3,6 +3,7 @@
 //! Nothing here strips escape sequences: the SSH transport has already sanitized the text.
 
 use unicode_segmentation::UnicodeSegmentation;
+use unicode_truncate::UnicodeTruncateStr;
 use unicode_width::UnicodeWidthStr;
 
 use crate::base::units::bytes;
@@ -16,21 +17,7 @@ pub(crate) fn fit(text: &str, cells: usize) -> String {
     if width(text) <= cells {
         return text.to_owned();
     }
-
-    let mut truncated = String::new();
-    let mut used = 0;
-    for grapheme in text.graphemes(true) {
-        used += width(grapheme);
-        // Keep one cell for the `…`.
-        if used + 1 > cells {
-            break;
-        }
-        truncated.push_str(grapheme);
-    }
-    if cells > 0 {
-        truncated.push('…');
-    }
-    truncated
+    cells.checked_sub(1).map_or_default(|room| format!("{}…", text.unicode_truncate(room).0))
 }
 
 /// Truncates `text` from the left to a width of `cells`, starting with `…` if it was too long.
@@ -38,18 +25,7 @@ pub(crate) fn fit_end(text: &str, cells: usize) -> String {
     if width(text) <= cells {
         return text.to_owned();
     }
-
-    let mut from = text.len();
-    let mut used = 1;
-    for (offset, grapheme) in text.grapheme_indices(true).rev() {
-        used += width(grapheme);
-        if used > cells {
-            break;
-        }
-        from = offset;
-    }
-    let end = text.get(from..).unwrap_or_default();
-    if cells > 0 { format!("…{end}") } else { String::new() }
+    cells.checked_sub(1).map_or_default(|room| format!("…{}", text.unicode_truncate_start(room).0))
 }
 
 /// Pads or truncates `text` to a width of exactly `cells`.
