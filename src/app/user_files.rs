@@ -3,9 +3,13 @@
 pub mod completion;
 
 use std::{
+    ffi::OsString,
     fs,
+    os::unix::ffi::OsStringExt,
     path::{Path, PathBuf},
 };
+
+use percent_encoding::percent_decode_str;
 
 use crate::{base::sanitize, runtime::ssh::ssh_config::expand_tilde};
 
@@ -32,22 +36,12 @@ pub(crate) fn parse_path(text: &str) -> PathBuf {
     };
 
     match path.strip_prefix("file://") {
-        Some(url) => percent_decode(url.strip_prefix("localhost").unwrap_or(url)).into(),
+        Some(url) => {
+            let path = percent_decode_str(url.strip_prefix("localhost").unwrap_or(url));
+            OsString::from_vec(path.collect()).into()
+        }
         None => expand_tilde(path),
     }
-}
-
-fn percent_decode(text: &str) -> String {
-    let mut parts = text.split('%');
-    let mut bytes = Vec::from(parts.next().unwrap_or_default());
-    for part in parts {
-        let escape = part.split_at_checked(2);
-        let escape = escape.and_then(|(hex, rest)| Some((u8::from_str_radix(hex, 16).ok()?, rest)));
-        let (byte, rest) = escape.unwrap_or((b'%', part));
-        bytes.push(byte);
-        bytes.extend_from_slice(rest.as_bytes());
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 /// Names the file that an editor or browser saved instead of `missing`, such as `cluster.toml.txt`

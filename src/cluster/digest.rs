@@ -15,8 +15,7 @@ impl Digest {
     }
 
     pub(crate) fn from_hash(hash: [u8; 32]) -> Self {
-        let digits = hash.iter().flat_map(|byte| [byte >> 4, byte & 15]);
-        Self(digits.filter_map(|digit| char::from_digit(digit.into(), 16)).collect())
+        Self(base16ct::lower::encode_string(&hash))
     }
 
     /// Parses 64 lower-case hexadecimal digits.

@@ -7,6 +7,8 @@
 
 use std::{borrow::Cow, fmt, ops::Range};
 
+use percent_encoding::{AsciiSet, utf8_percent_encode};
+
 use super::{Secret, secret_setting};
 
 /// The file beside the cluster file that has the logins of mirrors.
@@ -15,6 +17,8 @@ pub(crate) const LOGIN_FILE: &str = "mirror-login";
 /// Replaces a login wherever a URL is shown.
 const HIDDEN: &str = "…";
 const SCHEME_END: &str = "://";
+/// At one of these, a downloader would take a part of the password for the host, and name it in its error.
+const DELIMITERS: &AsciiSet = &AsciiSet::EMPTY.add(b'@').add(b'/').add(b'?').add(b'[').add(b']');
 
 /// `USER:PASSWORD` or a token, percent-encoded as in its URL.
 #[derive(Clone)]
@@ -80,11 +84,7 @@ impl SplitUrl {
     /// The whole URL, for a downloader's standard input.
     pub(crate) fn to_secret(&self) -> Secret {
         let Some(login) = &self.login else { return self.public.clone().into() };
-        // A downloader would take a part of the password for the host, and name it in its error.
-        let mut login = login.reveal().to_owned();
-        for delimiter in *b"@/?[]" {
-            login = login.replace(char::from(delimiter), &format!("%{delimiter:X}"));
-        }
+        let mut login = utf8_percent_encode(login.reveal(), DELIMITERS).to_string();
         // wget sends a token only if it has a password, even an empty one.
         if !login.contains(':') {
             login.push(':');

@@ -124,16 +124,18 @@ fn bytes_field<'a>(fields: &[(u64, Field<'a>)], tag: u64) -> Option<&'a [u8]> {
 
 /// Hex-encodes the cluster ID as it appears in the first 256 bytes of every member's WAL.
 pub fn cluster_id_hex(cluster: ClusterId) -> String {
-    std::iter::once(2 << 3)
-        .chain(encode_varint(cluster.0))
-        .map(|byte| format!("{byte:02x}"))
-        .collect()
+    field_hex(2, cluster.0)
 }
 
 /// Like [`cluster_id_hex`], preceded by the member ID.
 pub fn ids_hex(member: MemberId, cluster: ClusterId) -> String {
-    let id = std::iter::once(1 << 3).chain(encode_varint(member.0));
-    id.map(|byte| format!("{byte:02x}")).collect::<String>() + &cluster_id_hex(cluster)
+    field_hex(1, member.0) + &cluster_id_hex(cluster)
+}
+
+fn field_hex(field: u8, value: u64) -> String {
+    base16ct::lower::encode_string(&Vec::from_iter(
+        std::iter::once(field << 3).chain(encode_varint(value)),
+    ))
 }
 
 fn encode_varint(mut n: u64) -> Vec<u8> {
@@ -257,7 +259,7 @@ mod tests {
         let mut bytes = crc.to_vec();
         bytes.extend(u64::try_from(record.len()).unwrap().to_le_bytes());
         bytes.extend(record);
-        let hex: String = bytes.iter().map(|b| format!("{b:02x}")).collect();
+        let hex = base16ct::lower::encode_string(&bytes);
         let want = (MemberId(0x8e9e_05c5_2164_694d), ClusterId(0xcdf8_1819_4e3a_8c32));
         assert_eq!(owner(&hex), Some(want));
         assert!(hex.contains(&cluster_id_hex(want.1)) && hex.contains(&ids_hex(want.0, want.1)));

@@ -190,7 +190,7 @@ pub(super) fn public_part(certificate: &X509) -> Option<String> {
 
     let der = certificate.public_key().ok()?.public_key_to_der().ok()?;
     let start = der.len().checked_sub(EXPONENT_BYTES + PART_BYTES)?;
-    Some(der.iter().skip(start).take(PART_BYTES).map(|byte| format!("{byte:02x}")).collect())
+    der.get(start..start + PART_BYTES).map(base16ct::lower::encode_string)
 }
 
 fn is_named_after(key: &str, certificate: &str) -> bool {

@@ -377,7 +377,7 @@ impl<'a> Tokens<'a> {
         let input =
             format!("{}{}{}{}{}", local_hostname(), self.host, self.port, self.user, self.jump);
         let hash = openssl::hash::hash(MessageDigest::sha1(), input.as_bytes());
-        hash.map_or_default(|hash| hash.iter().map(|byte| format!("{byte:02x}")).collect())
+        hash.map_or_default(|hash| base16ct::lower::encode_string(&hash))
     }
 
     fn expand(&self, text: &str) -> String {

@@ -112,8 +112,7 @@ fn resume_offset(file: &mut File, remote_partial: &str, bytes: u64) -> io::Resul
         while let n @ 1.. = prefix.read(&mut buffer)? {
             hash.update(buffer.get(..n).unwrap_or_default());
         }
-        let digits: String = hash.finish().iter().map(|byte| format!("{byte:02x}")).collect();
-        if digits == sum {
+        if base16ct::lower::encode_string(&hash.finish()) == sum {
             return Ok(size);
         }
         file.seek(SeekFrom::Start(0))?;

@@ -333,18 +333,7 @@ pub(super) fn format_tenths(tenths: u32) -> String {
     }
 }
 
-/// Escapes text for XML and HTML.
+/// Escapes text for XML and HTML. XML has no escape for most control characters.
 pub(crate) fn escape(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for ch in text.chars() {
-        match ch {
-            '<' => escaped.push_str("&lt;"),
-            '>' => escaped.push_str("&gt;"),
-            '&' => escaped.push_str("&amp;"),
-            '"' => escaped.push_str("&quot;"),
-            ch if ch.is_control() => escaped.push(' '),
-            ch => escaped.push(ch),
-        }
-    }
-    escaped
+    html_escape::encode_double_quoted_attribute(text).replace(char::is_control, " ")
 }
