@@ -280,3 +280,55 @@ pub(super) fn is_older(
         && (ChangeHistory::of(surveys).outdates(seen, inputs.digest, differences)
             || !undone(inputs, surveys, differences).is_empty())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::logic::spec::Spec;
+
+    const MEMBERS: &str = "[[members]]\nname = 'n1'\naddress = '192.0.2.1'\n\
+                           [[members]]\nname = 'n2'\naddress = '192.0.2.2'\n";
+
+    fn digest(lines: &str, last_member: &str) -> String {
+        let text = format!(
+            "version = 1\nname = 'a'\ntoken = 't'\ntls.ca = 'ca'\ntls.cert = 'cert'\n\
+             tls.key = 'key'\n{lines}\n{MEMBERS}{last_member}"
+        );
+        let spec = Spec::parse(&text, Path::new("/lab"), None).unwrap();
+        let files = spec
+            .cluster
+            .members
+            .iter()
+            .map(|member| (member.name.clone(), NodeFiles::for_member(&spec, &member.name)));
+        FileVersion::digest(&spec.cluster, spec.firewall.as_ref(), &files.collect()).to_string()
+    }
+
+    /// The nodes and `cluster.lock` store the digest, so another one makes a folder look edited.
+    #[test]
+    fn each_file_keeps_the_digest_that_release_0_9_gave_it() {
+        let etcd = "[etcd]\nversion = '3.6.17'\n\
+                    settings = { max-wals = 7, listen-metrics-urls = 'http://{address}:2381' }";
+        let cases = [
+            ("", "", "d561de0acd8030b5"),
+            ("used_for = 'lab'\nbackup.schedule = 'none'", "", "d561de0acd8030b5"),
+            ("backup.schedule = 'none'", "", "6536559331523cb3"),
+            ("[backup]", "", "b54f3edf6ec65dbc"),
+            (
+                "backup = { schedule = 'hourly', keep = 2, dir = '/b', after = 'ls' }",
+                "",
+                "614147e67bbfa65f",
+            ),
+            ("tls.client_ca = 'clients'", "", "fa992ba9e683f360"),
+            (etcd, "", "22dc327f64225f28"),
+            (
+                "firewall = { clients = ['10.0.5.0/24'], metrics = ['10.0.6.9'] }",
+                "",
+                "a94d8f887590a45b",
+            ),
+            ("", "client_address = '2001:db8::2'", "385a03655e5f5c7c"),
+        ];
+        for (lines, last_member, expected) in cases {
+            assert_eq!(&digest(lines, last_member)[..16], expected, "{lines}{last_member}");
+        }
+    }
+}
