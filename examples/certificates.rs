@@ -9,7 +9,7 @@
 use std::{env, error::Error, fs, path::Path, time::SystemTime};
 
 use quorate::{
-    cluster::{Identity, file},
+    cluster::{Cluster, Identity},
     pki::{Pairs, Validity, issue_for},
 };
 
@@ -21,7 +21,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     // Relative paths in a cluster file start at its own folder.
     let base = Path::new(path).parent().unwrap_or(Path::new("."));
-    let cluster = file::read(&fs::read_to_string(path)?, base, env::home_dir().as_deref())?.cluster;
+    let cluster = Cluster::parse(&fs::read_to_string(path)?, base, env::home_dir().as_deref())?;
 
     let identity = Identity::predict(&cluster);
     println!("cluster {}: {}", cluster.name, identity.cluster);

@@ -10,7 +10,7 @@ use std::{
 
 use quorate::{
     app::user_files::completion::Completion,
-    cluster::{Member, file},
+    cluster::Member,
     logic::findings::{Key, found, values},
     runtime::{
         engine::{ConnectFailure, Connection, Connector},
@@ -121,8 +121,7 @@ impl terminal::Services for FakeServices {
             }
             WizardJob::WriteCsrs { folder, .. } => WizardResult::CsrsWritten(Ok(folder.into())),
             WizardJob::Save { answers, .. } => {
-                *self.0.lock().unwrap_or_else(PoisonError::into_inner) =
-                    file::write(&answers.cluster);
+                *self.0.lock().unwrap_or_else(PoisonError::into_inner) = answers.cluster.to_toml();
                 WizardResult::Saved(Ok(answers.folder.into()))
             }
             _ => return None,

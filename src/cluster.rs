@@ -4,19 +4,20 @@
 //! into types that are valid by construction.
 
 pub mod address;
-pub(crate) mod application;
+pub mod application;
 pub mod backup;
 pub(crate) mod character;
 pub mod defaults;
 pub mod digest;
 pub mod etcd;
-pub(crate) mod extra_name;
+pub mod extra_name;
 pub mod file;
-pub(crate) mod firewall;
+pub mod firewall;
 pub mod identity;
 pub mod kubeadm;
 pub mod member;
 pub mod name;
+pub mod purpose;
 pub(crate) mod releases;
 pub mod secret;
 pub(crate) mod secret_setting;
@@ -25,9 +26,7 @@ pub(crate) mod url;
 pub(crate) mod url_login;
 pub mod version;
 
-use std::path::PathBuf;
-
-use serde::{Deserialize, Serialize};
+use std::{path::PathBuf, sync::Arc};
 
 pub use self::{
     address::Address,
@@ -36,9 +35,17 @@ pub use self::{
     identity::{ClusterId, Identity, MemberId},
     member::{Login, Member},
     name::{ClusterName, MemberName, Token},
+    purpose::Purpose,
     secret::Secret,
     tls::TlsPaths,
     version::{EtcdVersion, Release},
+};
+
+use self::{
+    backup::{BackupOrigin, Backups},
+    etcd::Baseline,
+    extra_name::ExtraName,
+    firewall::FirewallPolicy,
 };
 
 /// etcd's port for clients (IANA `etcd-client`).
@@ -46,23 +53,82 @@ pub const CLIENT_PORT: u16 = 2379;
 /// etcd's port for its peers (IANA `etcd-server`).
 pub const PEER_PORT: u16 = 2380;
 
-/// The desired cluster. It has at least one member, and no two members share a name or an address.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// Everything in `cluster.toml`. It has at least one member, and no two members share a name or an
+/// address.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cluster {
     pub name: ClusterName,
     /// etcd's `--initial-cluster-token`.
     pub token: Token,
+    pub purpose: Purpose,
+    /// The machines are for a course, and may be broken once the user has confirmed that.
+    pub disposable: bool,
     /// The default SSH settings; a member can override them.
     pub login: Login,
+    /// The SSH destination through which members without an `ssh_host` are reached.
+    pub jump: Option<String>,
     /// The certificate files on this computer.
     pub tls: TlsPaths,
+    /// Every member's certificate has these names, besides its own.
+    pub extra_names: Vec<ExtraName>,
     /// etcd's data directory on the nodes, absolute.
     pub data_dir: PathBuf,
+    pub etcd: Arc<Etcd>,
+    pub backup: Backups,
+    /// `None`: quorate adds rules only where a firewall blocks the members.
+    pub firewall: Option<FirewallPolicy>,
     /// In cluster file order.
     pub members: Vec<Member>,
 }
 
 impl Cluster {
+    /// What a cluster file with only the required keys describes.
+    #[must_use]
+    pub fn new(name: ClusterName, token: Token, tls: TlsPaths, members: Vec<Member>) -> Self {
+        Self {
+            name,
+            token,
+            purpose: Purpose::Other,
+            disposable: false,
+            login: Login::default(),
+            jump: None,
+            tls,
+            extra_names: Vec::new(),
+            data_dir: file::DATA_DIR.into(),
+            etcd: Arc::new(Etcd::safe()),
+            backup: Backups::daily(),
+            firewall: None,
+            members,
+        }
+    }
+
+    pub fn etcd_mut(&mut self) -> &mut Etcd {
+        Arc::make_mut(&mut self.etcd)
+    }
+
+    /// Leaves a lab only what its file asks for.
+    pub fn follow_handout(&mut self) {
+        self.etcd_mut().baseline = Baseline::Handout;
+        if self.backup.origin != BackupOrigin::File {
+            self.backup = Backups::default();
+        }
+    }
+
+    /// Whether the file says `schedule = "none"`, where it would otherwise have backups.
+    pub fn declines_backups(&self) -> bool {
+        self.backup.policy.is_none()
+            && self.backup.origin == BackupOrigin::File
+            && self.etcd.baseline == Baseline::Safe
+    }
+
+    /// The names that a member's certificate needs, besides its name, its address and loopback.
+    #[must_use]
+    pub fn certificate_names(&self, member: &Member) -> Vec<ExtraName> {
+        let client_ip = member.client_address.map(|address| ExtraName::Ip(address.ip()));
+        let client_ip = client_ip.filter(|name| !self.extra_names.contains(name));
+        self.extra_names.iter().cloned().chain(client_ip).collect()
+    }
+
     #[must_use]
     pub fn member(&self, name: &MemberName) -> Option<&Member> {
         self.members.iter().find(|m| &m.name == name)

@@ -13,7 +13,6 @@ pub mod render;
 pub mod run_view;
 pub mod script;
 pub mod side_ports;
-pub mod spec;
 pub mod status;
 pub mod status_checks;
 pub mod steps;

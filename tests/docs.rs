@@ -16,7 +16,7 @@ use std::{
 use clap::Parser;
 use quorate::{
     cli::Cli,
-    cluster::{Release, file},
+    cluster::{Cluster, Release},
     logic::training::course::Course,
     runtime::{history::narration::Narration, practice},
 };
@@ -169,7 +169,7 @@ fn every_toml_file_in_the_documents_is_read() {
         // A block with only a table is an addition to a cluster file.
         let rest = if part.starts_with('[') { text("assets/cluster.toml") } else { String::new() };
         let text = &(rest + part);
-        if let Err(error) = file::read(text, Path::new("/here"), Some(Path::new("/home/me"))) {
+        if let Err(error) = Cluster::parse(text, Path::new("/here"), Some(Path::new("/home/me"))) {
             panic!("{error} in\n{text}");
         }
     }

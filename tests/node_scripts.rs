@@ -11,14 +11,16 @@ use std::{
 
 use quorate::{
     cluster::{
-        Cluster, ClusterId, Digest, Etcd, EtcdVersion, MemberId, Release, defaults::Defaults,
-        etcd::Source, file,
+        Cluster, ClusterId, Digest, Etcd, EtcdVersion, MemberId, Release,
+        backup::{AfterCommand, BackupPolicy, Backups},
+        defaults::Defaults,
+        etcd::Source,
     },
     event::Step,
     logic::{
         diagnose::{common_mistakes, compare_nodes, evidence, failed_start_log},
         plan::{Change, ChangeKind},
-        reconcile::{self},
+        reconcile,
         render::{plan_text::Basis, puppet, shell_script},
         script::{LocalFile, Script, Task},
         status_checks::node_report::NodeReport,
@@ -161,23 +163,23 @@ fn snapshot() -> Snapshot {
 }
 
 /// The package; a release with every option; and a release that is uploaded.
-fn configurations() -> [Arc<Etcd>; 3] {
+fn configurations(sample: &Cluster) -> [Cluster; 3] {
     let (mut full, mut uploaded) = (Etcd::default(), Etcd::default());
     full.version = Some(RELEASE);
     full.source = Source::Mirror("https://jo:secret@mirror.example/etcd".to_owned());
     full.client_ca = Some("client-ca.pem".into());
-    let mut policy = quorate::cluster::backup::BackupPolicy::default();
-    policy.after = quorate::cluster::backup::AfterCommand::new("cp -t /mnt");
-    full.backup = Some(policy);
+    let policy = BackupPolicy { after: AfterCommand::new("cp -t /mnt"), ..BackupPolicy::default() };
     full.settings.insert("snapshot-count".to_owned(), "10000".to_owned());
     full.settings.insert("discovery-password".to_owned(), "secret".to_owned());
     full.defaults = Defaults::parse("compaction=1 corruption-check=gate peer-names=localhost");
     (uploaded.version, uploaded.source) = (Some(RELEASE), Source::Folder("releases".into()));
-    [Etcd::default(), full, uploaded].map(Arc::new)
+    [(Etcd::default(), None), (full, Some(policy)), (uploaded, None)].map(|(etcd, policy)| {
+        Cluster { etcd: Arc::new(etcd), backup: Backups::from_file(policy), ..sample.clone() }
+    })
 }
 
 /// A new machine, a running member, and a machine with everything in the way.
-fn machines(cluster: &Cluster, etcd: &Arc<Etcd>, operation: &Operation) -> [SurveyedNode; 3] {
+fn machines(cluster: &Cluster, operation: &Operation) -> [SurveyedNode; 3] {
     let fresh = Facts::assumed(Release::Bookworm);
     let mut member =
         Facts::parse(include_str!("../src/logic/survey/samples/survey-running.txt"), 0).unwrap();
@@ -201,13 +203,13 @@ fn machines(cluster: &Cluster, etcd: &Arc<Etcd>, operation: &Operation) -> [Surv
     busy.leftovers.push("/var/lib/etcd/aside.restoring".to_owned());
     let (dir, data) = ("/old".into(), Data::Unknown);
     busy.previous_data_dir = Some(OtherDataDir { dir, data, db_bytes: None, copy_kib: None });
-    let mut nodes = [fresh, member, busy].map(|facts| SurveyedNode::new(facts, etcd));
+    let mut nodes =
+        [fresh, member, busy].map(|facts| SurveyedNode::new(facts, &cluster.etcd, &cluster.backup));
     for node in &mut nodes[1..] {
         node.inputs.request = Arc::new(operation.clone().into());
         let surveys = cluster.members.iter().map(|member| (member.name.clone(), node.clone()));
         node.inputs.firewalls = Arc::new(FirewallPlan::new(
             cluster,
-            None,
             &surveys.collect(),
             &[],
             quorate::logic::plan::Rules::ALL,
@@ -295,14 +297,8 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
         }
     }
     scripts.add("trial", tarball::trial_download(cluster, member, facts, inputs));
-    scripts.add(
-        "backup",
-        [save::stream(cluster, etcd, facts), save::list(cluster, etcd, member, Scope::All)],
-    );
-    scripts.add(
-        "backup",
-        [save::read_revision(cluster, etcd, facts), compare::script(cluster, facts)],
-    );
+    scripts.add("backup", [save::stream(cluster, facts), save::list(cluster, member, Scope::All)]);
+    scripts.add("backup", [save::read_revision(cluster, facts), compare::script(cluster, facts)]);
     scripts.add("rehearsal", restore::rehearsal(cluster, facts, &snapshot(), 1));
 }
 
@@ -383,7 +379,7 @@ fn add_exports(scripts: &mut Scripts, node: &NodeContext<'_>, surveyed: &Surveye
 
 fn render_all() -> Scripts {
     let sample = include_str!("../assets/cluster.toml");
-    let cluster = &file::read(sample, Path::new("/lab"), None).unwrap().cluster;
+    let cluster = &Cluster::parse(sample, Path::new("/lab"), None).unwrap();
     let member = cluster.asked_first().unwrap();
     let mut scripts = Scripts::default();
     add_independent_scripts(&mut scripts, cluster);
@@ -392,10 +388,9 @@ fn render_all() -> Scripts {
         Operation::Restore(snapshot()),
         Operation::Reset { remove_packages: true },
     ];
-    let cases = configurations()
-        .map(|etcd| operations.each_ref().map(|operation| (Arc::clone(&etcd), operation)));
-    for (etcd, operation) in cases.into_iter().flatten() {
-        let mut files = NodeFiles::placeholder("key.pem".into(), Arc::clone(&etcd));
+    for (cluster, operation) in itertools::iproduct!(&configurations(cluster), &operations) {
+        let etcd = &cluster.etcd;
+        let mut files = NodeFiles::placeholder("key.pem".into(), Arc::clone(etcd));
         let is_uploaded = matches!(etcd.source, Source::Folder(_));
         if is_uploaded {
             files.archives =
@@ -405,7 +400,7 @@ fn render_all() -> Scripts {
             let (cert, key) = ("(root-user.pem)\n".to_owned(), local_file("root-user-key.pem"));
             files.root_user = Some(RootUserFiles { cert, key });
         }
-        let [fresh, running, busy] = &machines(cluster, &etcd, operation);
+        let [fresh, running, busy] = &machines(cluster, operation);
         let context = |surveyed| NodeContext::new(cluster, member, &files, surveyed);
         for node in &[fresh, running, busy].map(context) {
             for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {

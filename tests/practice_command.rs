@@ -12,7 +12,7 @@ use std::{
 };
 
 use quorate::{
-    cluster::{Digest, Release, file},
+    cluster::{Cluster, Digest, Release},
     runtime::practice::{self, Error, Options, State},
 };
 
@@ -234,10 +234,10 @@ fn invalid_options_are_usage_errors() {
 fn assert_lab_ready(options: &Options) {
     let path = options.dir.join("cluster.toml");
     let text = fs::read_to_string(path).expect("a cluster file");
-    let read = file::read(&text, &options.dir, None).expect("a good cluster file");
-    assert_eq!(read.warnings, Vec::<String>::new());
-    assert_eq!(read.cluster.members.len(), 5);
-    for path in [&read.cluster.tls.ca, &read.cluster.tls.cert, &read.cluster.tls.key] {
+    let cluster = Cluster::parse(&text, &options.dir, None).expect("a good cluster file");
+    assert_eq!(cluster.warnings(), Vec::<String>::new());
+    assert_eq!(cluster.members.len(), 5);
+    for path in [&cluster.tls.ca, &cluster.tls.cert, &cluster.tls.key] {
         assert!(path.exists(), "{}", path.display());
     }
 }

@@ -13,9 +13,9 @@ use std::{
 };
 
 use quorate::{
-    cluster::Member,
+    cluster::{Cluster, Member},
     event::Intent,
-    logic::{machine_kind::MachineKind, spec::Spec},
+    logic::machine_kind::MachineKind,
     runtime::{
         engine::{self, ConnectFailure, Connection, Connector, Policy, RunConfig, vault::Vault},
         ssh::{
@@ -50,11 +50,11 @@ pub(super) fn cluster_file() -> String {
 
 pub(super) fn screen(cluster: &Path) -> Result<()> {
     let dir = cluster.parent().unwrap_or(Path::new("/"));
-    let spec = Spec::parse(&fs::read_to_string(cluster)?, dir, None)?;
+    let cluster = Cluster::parse(&fs::read_to_string(cluster)?, dir, None)?;
     let config = RunConfig {
-        vault: Arc::new(Vault::open(&spec)?),
-        argument: spec.cluster.name.to_string(),
-        cluster: spec.cluster,
+        vault: Arc::new(Vault::open(&cluster)?),
+        argument: cluster.name.to_string(),
+        cluster: Arc::new(cluster),
         intent: Intent::Up,
         policy: Policy::new(MachineKind::Practice),
         lab: None,

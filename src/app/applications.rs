@@ -26,9 +26,14 @@ use super::{
     machines::ensure_readable,
 };
 use crate::{
-    base::file_set::{self, Replaced},
-    base::input_file::real_path,
-    cluster::{ClusterName, EtcdVersion, MemberName, defaults::COMPACTION_FLAG, etcd::Baseline},
+    base::{
+        file_set::{self, Replaced},
+        input_file::real_path,
+    },
+    cluster::{
+        ClusterName, EtcdVersion, MemberName, application::Application, defaults::COMPACTION_FLAG,
+        etcd::Baseline,
+    },
     logic::{
         connect::{
             Client, ClientAccess, ClientKey, Connection, client_network,
@@ -40,7 +45,6 @@ use crate::{
         findings::{Key, found, values},
         script::quote,
         side_ports::{METRICS_URL, metrics_port},
-        spec::Application,
     },
     pki::{BadAuthority, Set, Validity, describe, files, pem},
     runtime::{
@@ -309,8 +313,9 @@ fn instructions(
 
 fn has_auto_compaction(loaded: &LoadedCluster) -> bool {
     // Without a lock, the folder cannot tell which defaults the cluster has.
-    let gets_default = loaded.etcd.baseline == Baseline::Safe && !super::keys::is_set_up(loaded);
-    loaded.etcd.setting(COMPACTION_FLAG).map_or(gets_default, |retention| retention != "0")
+    let gets_default =
+        loaded.cluster.etcd.baseline == Baseline::Safe && !super::keys::is_set_up(loaded);
+    loaded.cluster.etcd.setting(COMPACTION_FLAG).map_or(gets_default, |retention| retention != "0")
 }
 
 /// Whether an application that has had its instructions gets new TLS files, and no new settings.
@@ -342,20 +347,20 @@ fn port_follow_ups(
 ) -> Vec<FollowUp> {
     let is_keyless = !connection.has_certificate();
     let mut follow_ups = Vec::new();
-    if connection.client.api() == Api::Metrics && metrics_port(&loaded.etcd).is_none() {
+    if connection.client.api() == Api::Metrics && metrics_port(&loaded.cluster.etcd).is_none() {
         follow_ups.push(FollowUp::NoMetricsPort { urls: METRICS_URL.to_owned() });
     }
     if is_keyless && before.is_some_and(Connection::has_certificate) {
         follow_ups.push(FollowUp::UnusedKey);
     }
 
-    let admitted = loaded.firewall.as_ref();
+    let admitted = loaded.cluster.firewall.as_ref();
     let admitted = admitted.map(|rules| if is_keyless { &rules.metrics } else { &rules.clients });
     let is_blocked = proof.is_some_and(|proof| proof.route == Route::Ssh);
     if admitted.is_some_and(BTreeSet::is_empty) {
         follow_ups.push(FollowUp::NotAdmitted { is_certain: is_blocked });
     }
-    if !is_keyless && let Some(closed) = client_network::finding(loaded) {
+    if !is_keyless && let Some(closed) = client_network::finding(&loaded.cluster) {
         follow_ups.push(FollowUp::ClosedNetwork(Box::new(closed)));
     }
     follow_ups
@@ -423,7 +428,8 @@ fn shared_name(loaded: &LoadedCluster, application: Application) -> Result<Strin
         lists.extend(chain.iter().flatten().take(1).map(|leaf| describe::names(leaf).dns));
     }
 
-    let is_extra = |name: &str| loaded.extra_names.iter().any(|extra| extra.to_string() == name);
+    let is_extra =
+        |name: &str| loaded.cluster.extra_names.iter().any(|extra| extra.to_string() == name);
     let shared = lists.iter().flatten().filter(|name| lists.iter().all(|list| list.contains(name)));
     let best = shared
         .filter(|name| !name.contains('*'))
@@ -441,7 +447,7 @@ fn oldest_version(loaded: &LoadedCluster, proof: Option<&Proof>) -> Option<EtcdV
 
 /// The version in the cluster file, or else the oldest one that the last run has seen.
 fn last_known_version(loaded: &LoadedCluster) -> Option<EtcdVersion> {
-    loaded.etcd.version.or_else(|| {
+    loaded.cluster.etcd.version.or_else(|| {
         let run = last_run(&loaded.cluster.name)?;
         run.nodes.iter().filter_map(|node| Some(node.member.as_ref()?.version)).min()
     })

@@ -15,7 +15,7 @@ use crate::{
         input_file::{self, FileKind},
         platform,
     },
-    cluster::Etcd,
+    cluster::{Cluster, Purpose},
     logic::record::Record,
     runtime::history::run_log_reader,
 };
@@ -90,10 +90,12 @@ pub(crate) fn save_plan(
         })
     };
     let cluster = folder.join(CLUSTER_FILE);
-    if !same_file(&cluster, &loaded.file) && !may_have_secret(&loaded.etcd) {
+    if !same_file(&cluster, &loaded.file) && !may_have_secret(&loaded.cluster) {
         // Outside the practice machines' folder, only this key keeps the handout's settings.
-        let mut copy = loaded.spec.clone();
-        copy.is_lab |= loaded.practice;
+        let mut copy = Cluster::clone(&loaded.cluster);
+        if loaded.practice {
+            copy.purpose = Purpose::Lab;
+        }
         create(&cluster, &copy.to_toml(), ArtifactError::OtherCluster)?;
     }
 
@@ -106,10 +108,10 @@ pub(crate) fn save_plan(
     Ok(plan)
 }
 
-fn may_have_secret(etcd: &Etcd) -> bool {
+fn may_have_secret(Cluster { etcd, backup, .. }: &Cluster) -> bool {
     etcd.source.mirror().is_some_and(|url| url.login.is_some())
         || etcd.secret_flags().next().is_some()
-        || etcd.backup.as_ref().is_some_and(|backup| backup.after.is_some())
+        || backup.after().is_some()
 }
 
 /// Writes the run log, its report and version information to a new directory. The bundle contains
@@ -197,14 +199,11 @@ pub(crate) fn read_saved_plan(loaded: &LoadedCluster, plan_id: &str) -> Option<S
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        cluster::file::tests::lab,
-        logic::{render::plan_text::review::differences, spec::Spec},
-    };
+    use crate::{cluster::file::tests::lab, logic::render::plan_text::review::differences};
 
     fn cluster_at(file: PathBuf) -> LoadedCluster {
         LoadedCluster {
-            spec: Spec::new(lab(), Etcd::default()),
+            cluster: lab().into(),
             warnings: Vec::new(),
             file,
             practice: false,

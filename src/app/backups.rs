@@ -7,7 +7,7 @@ use std::{
 
 use super::{Exit, Result, cluster_file::LoadedCluster, lock_file, user_files::parse_path};
 use crate::{
-    cluster::{Etcd, MemberName},
+    cluster::MemberName,
     event::Finding,
     logic::{
         findings::{Key, found, values},
@@ -97,9 +97,7 @@ pub(crate) fn nodes(loaded: &LoadedCluster, connector: Arc<SshConnector>) -> Res
 /// Access for listing files, which needs no `cluster.lock` and never prompts.
 pub(crate) fn listing_nodes(loaded: &LoadedCluster, connector: &SshConnector) -> Nodes {
     let cluster = Arc::clone(&loaded.cluster);
-    let backup = loaded.etcd.expected_backup().cloned();
-    let etcd = Arc::new(Etcd { backup, ..Etcd::clone(&loaded.etcd) });
-    Nodes { cluster, etcd, locked: None, connector: Arc::new(connector.non_interactive()) }
+    Nodes { cluster, locked: None, connector: Arc::new(connector.non_interactive()) }
 }
 
 /// Finds the backups in the default folder, and the scheduled ones.

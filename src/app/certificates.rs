@@ -121,10 +121,12 @@ pub(crate) fn issue(
 
     let ca = &loaded.cluster.tls.ca;
     // A company CA also signs unrelated certificates, so give clients a dedicated CA.
-    let is_company_ca =
-        !loaded.etcd.names_client_ca() && !new_ca && ca_key::is_missing(ca) && !ca_key::is_own(ca);
+    let is_company_ca = !loaded.cluster.etcd.names_client_ca()
+        && !new_ca
+        && ca_key::is_missing(ca)
+        && !ca_key::is_own(ca);
     let new_client_ca = is_company_ca.then(|| ca.with_file_name(CLIENT_CA_FILE));
-    let client_ca = new_client_ca.as_deref().or(loaded.etcd.client_ca.as_deref());
+    let client_ca = new_client_ca.as_deref().or(loaded.cluster.etcd.client_ca.as_deref());
 
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder: &folder, new_ca };
     let old = pairs_before_client_ca(loaded, &wanted);
@@ -148,7 +150,7 @@ pub(super) fn member_names(loaded: &LoadedCluster) -> impl Fn(&Member) -> Vec<Ex
     let hosts = urls.filter_map(|url| Some(Url::parse(url)?.host));
     let advertised = hosts.filter(|host| host.parse::<IpAddr>().is_err());
     let advertised: Vec<_> = advertised.filter_map(|host| host.parse().ok()).collect();
-    move |member| [loaded.certificate_names(member), advertised.clone()].concat()
+    move |member| [loaded.cluster.certificate_names(member), advertised.clone()].concat()
 }
 
 fn write_with_subfolders(loaded: &LoadedCluster, set: &Set, into: &Path) -> Result<Vec<PathBuf>> {
@@ -171,7 +173,7 @@ fn write_with_subfolders(loaded: &LoadedCluster, set: &Set, into: &Path) -> Resu
 /// does not exist yet.
 fn pairs_before_client_ca(loaded: &LoadedCluster, wanted: &Wanted<'_>) -> Vec<PathBuf> {
     let tls = &loaded.cluster.tls;
-    let is_new = loaded.etcd.client_ca.as_ref().is_some_and(|ca| !ca.exists());
+    let is_new = loaded.cluster.etcd.client_ca.as_ref().is_some_and(|ca| !ca.exists());
     if !is_new {
         return Vec::new();
     }
@@ -226,7 +228,12 @@ pub(crate) fn inspect(loaded: &LoadedCluster, member: &Member) -> Result<Vec<Req
     let certificate = files::read(&path)?;
     let remedy =
         found(Key::EXTRA_NAMES_MISSING_INSPECTED, None, values!()).remedy_for(&loaded.argument());
-    extra_names::require(&mut checks, &certificate, &loaded.certificate_names(member), remedy);
+    extra_names::require(
+        &mut checks,
+        &certificate,
+        &loaded.cluster.certificate_names(member),
+        remedy,
+    );
     Ok(checks)
 }
 
@@ -269,7 +276,7 @@ pub(crate) fn request(loaded: &LoadedCluster, into: Option<&Path>) -> Result<Vec
     let set = request_with_names(
         loaded.cluster.name.as_str(),
         &members,
-        &|member| loaded.certificate_names(member),
+        &|member| loaded.cluster.certificate_names(member),
         &[],
     );
     write_set(&set.failed_to("create the requests")?, &into)

@@ -3,7 +3,6 @@
 
 use std::{
     env, fs, io,
-    ops::Deref,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -17,11 +16,11 @@ use crate::{
         file_set,
         input_file::{FileKind, read_text, real_path},
     },
-    cluster::{Cluster, Digest, Etcd, Member, MemberName, file::FileError, url_login::LOGIN_FILE},
-    logic::{
-        script::{layout::BACKUP_AFTER, quote},
-        spec::Spec,
+    cluster::{
+        Cluster, Digest, Member, MemberName, backup::Backups, file::FileError,
+        url_login::LOGIN_FILE,
     },
+    logic::script::{layout::BACKUP_AFTER, quote},
     runtime::{
         after_file, engine::vault::key_gaps::StandIns, history::known, mirror_login, practice,
     },
@@ -67,10 +66,10 @@ pub(crate) enum ClusterFileError {
 
 pub(crate) const CLUSTER_FILE: &str = "cluster.toml";
 
-/// A parsed cluster file, which this type dereferences to, and its location.
+/// A parsed cluster file and its location.
 #[derive(Clone)]
 pub(crate) struct LoadedCluster {
-    pub spec: Spec,
+    pub cluster: Arc<Cluster>,
     /// Warnings about the cluster file, one sentence each.
     pub warnings: Vec<String>,
     pub file: PathBuf,
@@ -142,14 +141,6 @@ pub(crate) fn find_file(path: &Path) -> Result<LoadedCluster> {
     find(Some(&path.to_string_lossy()))
 }
 
-impl Deref for LoadedCluster {
-    type Target = Spec;
-
-    fn deref(&self) -> &Spec {
-        &self.spec
-    }
-}
-
 impl LoadedCluster {
     /// Returns the directory of the practice machines, unless it is the default.
     pub(crate) fn custom_practice_dir(&self) -> Option<PathBuf> {
@@ -190,7 +181,7 @@ impl LoadedCluster {
 
     /// Drops the members that `--gone` names.
     pub(crate) fn leave_out(&mut self, gone: &[String]) -> Result<()> {
-        let members = &mut Arc::make_mut(&mut self.spec.cluster).members;
+        let members = &mut Arc::make_mut(&mut self.cluster).members;
         members.retain(|member| !gone.iter().any(|gone| gone == member.name.as_str()));
         if members.is_empty() {
             return Err(ClusterFileError::AllGone.into());
@@ -263,28 +254,28 @@ pub(crate) fn read_cluster_text(path: &Path) -> Result<String> {
 pub(crate) fn parse(path: &Path, text: &str) -> Result<LoadedCluster> {
     let dir = path.parent().unwrap_or(Path::new("."));
     let home = env::home_dir();
-    let mut spec = Spec::parse(text, dir, home.as_deref())
+    let mut cluster = Cluster::parse(text, dir, home.as_deref())
         .map_err(|error| ClusterFileError::Invalid { path: path.to_owned(), error })?;
-    if let Some(key) = unknown_placeholder(&spec.cluster) {
+    if let Some(key) = unknown_placeholder(&cluster) {
         return Err(ClusterFileError::UnknownPlaceholder { path: path.to_owned(), key }.into());
     }
 
     if is_practice(path, &default_practice_file()) {
-        Arc::make_mut(&mut spec.etcd).follow_handout();
+        cluster.follow_handout();
     } else {
-        super::lock_file::add_defaults(&mut spec, path);
+        super::lock_file::add_defaults(&mut cluster, path);
     }
 
-    read_after_file(Arc::make_mut(&mut spec.etcd))?;
+    read_after_file(&mut cluster.backup)?;
 
     // Only a download needs the login, so its file must not stop other commands.
-    let mut warnings = spec.warnings();
-    if let Err(error) = mirror_login::complete(dir, &mut Arc::make_mut(&mut spec.etcd).source) {
+    let mut warnings = cluster.warnings();
+    if let Err(error) = mirror_login::complete(dir, &mut cluster.etcd_mut().source) {
         warnings.push(format!("{} is not used: {error}.", dir.join(LOGIN_FILE).display()));
     }
     Ok(LoadedCluster {
         warnings,
-        spec,
+        cluster: Arc::new(cluster),
         file: path.to_owned(),
         practice: false,
         note: None,
@@ -293,8 +284,8 @@ pub(crate) fn parse(path: &Path, text: &str) -> Result<LoadedCluster> {
     })
 }
 
-fn read_after_file(etcd: &mut Etcd) -> Result<()> {
-    if let (Some(path), Some(policy)) = (&etcd.after_file, &mut etcd.backup) {
+fn read_after_file(backup: &mut Backups) -> Result<()> {
+    if let (Some(path), Some(policy)) = (&backup.after_file, &mut backup.policy) {
         let explain = |error| ClusterFileError::UnreadableAfterFile { path: path.clone(), error };
         policy.after = Some(after_file::read(path).map_err(explain)?);
     }
@@ -351,7 +342,7 @@ mod tests {
         assert!(load().err().unwrap().contains("it has no command"));
 
         fs::write(dir.path().join("command"), "cd /mnt\r\ncp \"$1\" .\r\n").unwrap();
-        let policy = load().unwrap().etcd.backup.clone().unwrap();
+        let policy = load().unwrap().cluster.backup.policy.clone().unwrap();
         assert_eq!(policy.after.unwrap().reveal(), "cd /mnt\ncp \"$1\" .");
     }
 

@@ -43,7 +43,7 @@ pub(crate) fn for_cluster(connector: &SshConnector, loaded: &LoadedCluster) -> S
         .with_login(loaded.cluster.login.clone())
         .with_fallback_known_hosts(loaded.file.with_file_name(FALLBACK_FILE))
         .for_practice(loaded.practice)
-        .with_jump(loaded.jump.clone())
+        .with_jump(loaded.cluster.jump.clone())
         .with_guard(disposable::guard(loaded))
         .with_network(network(loaded))
         .with_powered_off(switched_off(loaded), restart_command(loaded))

@@ -102,7 +102,7 @@ impl ChosenCourse {
 
     /// Makes it the lab's course from now on.
     pub(crate) fn assign_to(&self, loaded: &LoadedCluster) -> Result<()> {
-        if !loaded.practice && !loaded.disposable && !loaded.is_lab {
+        if !loaded.practice && !loaded.cluster.disposable && !loaded.cluster.purpose.is_lab() {
             return Err(CourseRequestError::LiveCluster(loaded.cluster.name.clone()).into());
         }
         lab_record::update(&loaded.lab_key(), |record| record.course = Some(self.choice.clone()))

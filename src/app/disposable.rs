@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use super::{FailedTo, Result, cluster_file::LoadedCluster};
 use crate::{
-    cluster::Member,
-    logic::{machine_kind::MachineKind, spec::Spec},
+    cluster::{Cluster, Member},
+    logic::machine_kind::MachineKind,
     runtime::{
         engine::connector::ssh::MachineGuard,
         history::lab_record::{self, DisposableMachine, LabRecord, Route},
@@ -19,9 +19,11 @@ use crate::{
 pub(crate) fn machine_kind(loaded: &LoadedCluster) -> MachineKind {
     if loaded.practice {
         MachineKind::Practice
-    } else if loaded.disposable && is_confirmed(loaded, &lab_record::read(&loaded.lab_key())) {
+    } else if loaded.cluster.disposable
+        && is_confirmed(&loaded.cluster, &lab_record::read(&loaded.lab_key()))
+    {
         MachineKind::Disposable
-    } else if loaded.is_lab {
+    } else if loaded.cluster.purpose.is_lab() {
         MachineKind::Lab
     } else {
         MachineKind::Live
@@ -29,12 +31,12 @@ pub(crate) fn machine_kind(loaded: &LoadedCluster) -> MachineKind {
 }
 
 pub(crate) fn needs_confirmation(loaded: &LoadedCluster) -> bool {
-    loaded.disposable && !machine_kind(loaded).may_break()
+    loaded.cluster.disposable && !machine_kind(loaded).may_break()
 }
 
 /// Records that the user has typed the cluster's name.
 pub(crate) fn confirm(loaded: &LoadedCluster) -> Result<()> {
-    let machines = unvisited_machines(loaded);
+    let machines = unvisited_machines(&loaded.cluster);
     lab_record::update(&loaded.lab_key(), |record| record.disposable = machines)
         .failed_to("save your confirmation")
 }
@@ -45,21 +47,21 @@ pub(crate) fn guard(loaded: &LoadedCluster) -> Option<MachineGuard> {
         return None;
     }
     let key = loaded.lab_key();
-    let spec = loaded.spec.clone();
+    let cluster = loaded.cluster.clone();
     Some(Arc::new(move |member, host_key| {
-        let admit = |record: &mut LabRecord| admit(record, &route(&spec, member), host_key);
+        let admit = |record: &mut LabRecord| admit(record, &route(&cluster, member), host_key);
         lab_record::update(&key, admit).unwrap_or(false)
     }))
 }
 
-fn unvisited_machines(spec: &Spec) -> Vec<DisposableMachine> {
-    let machine = |member| DisposableMachine { route: route(spec, member), host_key: None };
-    spec.cluster.members.iter().map(machine).collect()
+fn unvisited_machines(cluster: &Cluster) -> Vec<DisposableMachine> {
+    let machine = |member| DisposableMachine { route: route(cluster, member), host_key: None };
+    cluster.members.iter().map(machine).collect()
 }
 
-fn is_confirmed(spec: &Spec, record: &LabRecord) -> bool {
+fn is_confirmed(cluster: &Cluster, record: &LabRecord) -> bool {
     let is_listed = |route: Route| record.disposable.iter().any(|listed| listed.route == route);
-    spec.cluster.members.iter().all(|member| is_listed(route(spec, member)))
+    cluster.members.iter().all(|member| is_listed(route(cluster, member)))
 }
 
 /// Remembers a machine's first host key. Another key ends the confirmation of all machines.
@@ -74,13 +76,13 @@ fn admit(record: &mut LabRecord, route: &Route, host_key: &str) -> bool {
     !record.disposable.is_empty()
 }
 
-fn route(spec: &Spec, member: &Member) -> Route {
+fn route(cluster: &Cluster, member: &Member) -> Route {
     Route {
-        cluster: spec.cluster.name.clone(),
+        cluster: cluster.name.clone(),
         address: member.address,
         ssh_host: member.ssh_host.clone(),
-        port: member.login.port.or(spec.cluster.login.port),
-        jump: spec.jump.clone(),
+        port: member.login.port.or(cluster.login.port),
+        jump: cluster.jump.clone(),
     }
 }
 
@@ -95,17 +97,17 @@ mod tests {
                         members = [{ name = 'a', address = '192.0.2.1' }, \
                         { name = 'b', address = '192.0.2.2' }]\n";
 
-    fn spec(text: &str) -> Spec {
-        Spec::parse(text, Path::new("/lab"), None).unwrap()
+    fn cluster(text: &str) -> Cluster {
+        Cluster::parse(text, Path::new("/lab"), None).unwrap()
     }
 
     fn confirmed() -> LabRecord {
-        LabRecord { disposable: unvisited_machines(&spec(FILE)), course: None }
+        LabRecord { disposable: unvisited_machines(&cluster(FILE)), course: None }
     }
 
     #[test]
     fn an_edit_that_leads_to_other_machines_needs_a_new_confirmation() {
-        assert!(!is_confirmed(&spec(FILE), &LabRecord::default()));
+        assert!(!is_confirmed(&cluster(FILE), &LabRecord::default()));
         for (old, new, stays) in [
             ("token = 't'", "token = 'u'", true),
             (", { name = 'b', address = '192.0.2.2' }", "", true),
@@ -117,20 +119,24 @@ mod tests {
             ("user = 'root'", "jump = 'gate'", false),
             ("}]", "}, { name = 'c', address = '192.0.2.3' }]", false),
         ] {
-            assert_eq!(is_confirmed(&spec(&FILE.replace(old, new)), &confirmed()), stays, "{new}");
+            assert_eq!(
+                is_confirmed(&cluster(&FILE.replace(old, new)), &confirmed()),
+                stays,
+                "{new}"
+            );
         }
     }
 
     #[test]
     fn another_host_key_ends_the_confirmation_of_all_machines() {
-        let spec = spec(FILE);
+        let cluster = cluster(FILE);
         let mut record = confirmed();
-        let [a, b] = [0, 1].map(|index| route(&spec, &spec.cluster.members[index]));
+        let [a, b] = [0, 1].map(|index| route(&cluster, &cluster.members[index]));
         for (route, key, is_admitted) in
             [(&a, "1", true), (&b, "2", true), (&a, "1", true), (&b, "3", false), (&a, "1", false)]
         {
             assert_eq!(admit(&mut record, route, key), is_admitted, "{route:?} {key}");
         }
-        assert!(!is_confirmed(&spec, &record));
+        assert!(!is_confirmed(&cluster, &record));
     }
 }

@@ -23,8 +23,8 @@ use crate::{
         file_set::Replaced,
         input_file::{FileKind, read_text},
     },
-    cluster::MemberName,
-    logic::{spec::Spec, steps::Operation},
+    cluster::{Cluster, MemberName},
+    logic::steps::Operation,
     pki::Validity,
     runtime::{
         engine::{RunConfig, Vault},
@@ -36,7 +36,7 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterFile {
     pub text: String,
-    pub spec: Spec,
+    pub cluster: Arc<Cluster>,
 }
 
 /// The front end writes a job's changes only when the user starts or saves the plan that follows.
@@ -103,7 +103,10 @@ impl PendingEdits {
         match job {
             EditJob::Read => {
                 let (text, loaded) = self.read(&mut self.lock())?;
-                return Ok(EditReport::Read(Box::new(ClusterFile { text, spec: loaded.spec })));
+                return Ok(EditReport::Read(Box::new(ClusterFile {
+                    text,
+                    cluster: loaded.cluster,
+                })));
             }
             EditJob::Renew { validity } => {
                 self.renew(validity).failed_to("renew the certificates")?;
@@ -135,11 +138,11 @@ impl PendingEdits {
         }
 
         let (before, current) = self.read(&mut self.lock())?;
-        let after =
-            kept_cluster::edit(&before, &current.etcd, kept).failed_to("edit the cluster file")?;
+        let after = kept_cluster::edit(&before, &current.cluster.etcd, kept)
+            .failed_to("edit the cluster file")?;
         self.edit_text(before, after, None)?;
 
-        loaded.spec = self.load()?.spec;
+        loaded.cluster = self.load()?.cluster;
         loaded.leave_out(&config.request.consents.gone)?;
         config.cluster = Arc::clone(&loaded.cluster);
         config.vault = self.open_vault(loaded)?;
@@ -228,13 +231,15 @@ impl PendingEdits {
     /// Saves the login of a new `source` in its own file, and returns the edited text without it.
     fn move_new_login(&self, text: &TextEdit) -> Result<String> {
         let loaded = cluster_file::parse(&self.file, &text.edited)?;
-        let Some(mirror) = loaded.etcd.source.mirror() else { return Ok(text.edited.clone()) };
+        let Some(mirror) = loaded.cluster.etcd.source.mirror() else {
+            return Ok(text.edited.clone());
+        };
         let url = mirror.joined();
         if text.on_disk.contains(&url) || !text.edited.contains(&url) {
             return Ok(text.edited.clone());
         }
 
-        mirror_login::save(loaded.dir(), &loaded.etcd.source)
+        mirror_login::save(loaded.dir(), &loaded.cluster.etcd.source)
             .failed_to("save the mirror's login")?;
         Ok(text.edited.replace(&url, &mirror.public))
     }
@@ -275,8 +280,9 @@ impl PendingEdits {
         }
 
         let new = cluster_file::parse(&self.file, &after)?;
-        if (new.etcd.version, &new.etcd.source) != (old.etcd.version, &old.etcd.source)
-            && let Some(name) = missing_archive(&new.etcd)
+        let (old_etcd, new_etcd) = (&old.cluster.etcd, &new.cluster.etcd);
+        if (new_etcd.version, &new_etcd.source) != (old_etcd.version, &old_etcd.source)
+            && let Some(name) = missing_archive(new_etcd)
         {
             return Err(EditError::NoArchive(name).into());
         }
@@ -335,7 +341,7 @@ mod tests {
         let file = dir.path().join("cluster.toml");
         let pair = if pairs == Pairs::Shared { "\"kubernetes" } else { "\"{member}" };
         fs::write(&file, SAMPLE.replace("\"kubernetes", pair)).unwrap();
-        let cluster = cluster_file::read(&file).unwrap().spec.cluster;
+        let cluster = cluster_file::read(&file).unwrap().cluster;
         let now = jiff::Timestamp::now();
         issue_for(&cluster, pairs, now.as_second(), 99).unwrap().write_set(dir.path()).unwrap();
         (dir, file)
@@ -370,7 +376,7 @@ mod tests {
 
             pending.write().unwrap();
             let loaded = cluster_file::read(&file).unwrap();
-            let written = Vault::open(&loaded.spec).unwrap();
+            let written = Vault::open(&loaded.cluster).unwrap();
             for member in &loaded.cluster.members {
                 assert!(ensure_certificate(&loaded, &member.name).unwrap().is_none());
                 let [planned, written] =
@@ -390,7 +396,7 @@ mod tests {
         let upgrade = |version, source: &str| {
             pending.run(job(&file, Edit::Release { version, source })).unwrap();
             pending.write().unwrap();
-            assert_eq!(pending.load().unwrap().etcd.source, source.parse().unwrap());
+            assert_eq!(pending.load().unwrap().cluster.etcd.source, source.parse().unwrap());
             fs::read_to_string(&file).unwrap()
         };
 

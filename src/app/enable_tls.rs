@@ -23,7 +23,7 @@ pub(crate) fn first_certificates(
     }
 
     let folder = loaded.cluster.tls.ca.parent().unwrap_or(loaded.dir());
-    let client_ca = loaded.etcd.client_ca.as_deref();
+    let client_ca = loaded.cluster.etcd.client_ca.as_deref();
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
     let names = member_names(loaded);
     let now = jiff::Timestamp::now().as_second();

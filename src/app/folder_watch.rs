@@ -68,8 +68,8 @@ impl Fingerprint {
             operator,
             root_user,
         ]);
-        paths.extend(loaded.etcd.client_ca.clone());
-        paths.extend(loaded.etcd.after_file.clone());
+        paths.extend(loaded.cluster.etcd.client_ca.clone());
+        paths.extend(loaded.cluster.backup.after_file.clone());
         paths.extend(cluster.members.iter().map(|member| cluster.tls.cert_of(&member.name)));
 
         let contents = paths.iter().map(|path| input_file::read(path, FileKind::METADATA).ok());

@@ -82,7 +82,7 @@ impl PendingImport {
         let name = dir.file_name().unwrap_or_default().to_string_lossy();
         let ssh = ssh.for_another_cluster();
         let found = import::discover(&ssh, entry, &name, cancel)?;
-        let ssh = ssh.with_login(entry.login.clone()).with_jump(found.jump.clone());
+        let ssh = ssh.with_login(entry.login.clone()).with_jump(found.cluster.jump.clone());
         Ok(Self { found, file: dir.join(CLUSTER_FILE), ssh })
     }
 

@@ -173,7 +173,7 @@ fn local_pairs(loaded: &LoadedCluster) -> Vec<LocalPair> {
     let mut pairs: Vec<_> = members.collect();
     pairs.dedup();
 
-    if loaded.etcd.client_ca.is_some() {
+    if loaded.cluster.etcd.client_ca.is_some() {
         pairs.push(shared(Role::Client, Client::Operator.pair(cluster)));
     }
     pairs.push(shared(Role::RootUser, root_user::pair(cluster)));

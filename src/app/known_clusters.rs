@@ -182,7 +182,7 @@ fn emit_live_statuses(queries: Vec<LiveQuery>, emit: &mut dyn FnMut(ClusterSumma
 
 fn is_in_exam(loaded: &LoadedCluster) -> bool {
     let exercise = || course::of(loaded).ok()?.exercise(&open_exercise(&loaded.cluster.name)?);
-    (loaded.practice || loaded.disposable) && exercise().is_some_and(Exercise::is_exam)
+    (loaded.practice || loaded.cluster.disposable) && exercise().is_some_and(Exercise::is_exam)
 }
 
 /// Queries a cluster's health. Returns `None` if it cannot be determined from this computer, or if

@@ -102,9 +102,9 @@ fn read_certificates(loaded: &LoadedCluster, renewals: &[Renewal]) -> Result<Vau
         key_gaps.paths.extend(missing_keys.iter().map(|key| key.path().to_owned()));
     }
 
-    let mut vault = Vault::open_with(&loaded.spec, listing, key_gaps, &read)
+    let mut vault = Vault::open_with(&loaded.cluster, listing, key_gaps, &read)
         .map_err(|error| explain_vault_error(loaded, error, &missing_keys))?;
-    if loaded.etcd.client_ca.is_none() && client_ca::was_ordered(loaded) {
+    if loaded.cluster.etcd.client_ca.is_none() && client_ca::was_ordered(loaded) {
         vault.mark_ca_as_shared();
     }
     Ok(vault.with_applications(applications))

@@ -14,14 +14,13 @@ use super::{
 };
 use crate::{
     cluster::{
-        ClusterId, ClusterName, Digest, MemberId,
+        Cluster, ClusterId, ClusterName, Digest, MemberId,
+        backup::BackupOrigin,
         defaults::{CLIENT_CA_FILE, Defaults},
-        etcd::BackupOrigin,
     },
     event::observation::KnownMember,
     logic::{
         reconcile::{KnownCluster, folder_age::LastRun},
-        spec::Spec,
         survey::records::FileVersion,
     },
     runtime::{
@@ -55,15 +54,15 @@ pub(crate) fn open(loaded: &LoadedCluster) -> Result<Option<Arc<dyn LockFile>>> 
 
 /// Adds the defaults that the cluster of `cluster_file` is known to have. The nodes' own record
 /// takes precedence once they are surveyed.
-pub(super) fn add_defaults(spec: &mut Spec, cluster_file: &Path) {
+pub(super) fn add_defaults(cluster: &mut Cluster, cluster_file: &Path) {
     let Ok(Some(lock)) = cluster_lock::read(cluster_file) else { return };
-    let client_ca = spec.cluster.tls.ca.with_file_name(CLIENT_CA_FILE);
-    let etcd = Arc::make_mut(&mut spec.etcd);
+    let client_ca = cluster.tls.ca.with_file_name(CLIENT_CA_FILE);
 
-    etcd.defaults = Defaults::parse(&lock.defaults);
-    if lock.has_default_backups && etcd.awaits_default_backups() {
-        etcd.backup_origin = BackupOrigin::InstalledDefault;
+    if lock.has_default_backups && cluster.backup.awaits_default() {
+        cluster.backup.origin = BackupOrigin::InstalledDefault;
     }
+    let etcd = cluster.etcd_mut();
+    etcd.defaults = Defaults::parse(&lock.defaults);
     if etcd.defaults.has_client_ca && !etcd.names_client_ca() && client_ca.exists() {
         etcd.client_ca = Some(client_ca);
     }

@@ -29,12 +29,8 @@ use crate::{
         atomic_file,
         input_file::{FileKind, read_text},
     },
-    cluster::{
-        Cluster, Etcd, Login, Member, MemberName, Secret, TlsPaths, firewall::FirewallPolicy,
-        url_login::LOGIN_FILE,
-    },
+    cluster::{Cluster, Etcd, Login, Member, MemberName, Secret, TlsPaths, url_login::LOGIN_FILE},
     event::words::capitalize,
-    logic::spec::{Application, Spec},
     pki::{IssueError, Need, Pairs, Set, Validity, gitignore, issue_for, request::request_for},
     runtime::{
         engine::Connector,
@@ -64,13 +60,9 @@ pub enum Source {
 /// The complete answers, ready to be saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewCluster {
-    /// Certificates that will be saved next to the cluster file have bare file names as paths.
+    /// Certificates that will be saved next to the cluster file have bare file names as paths. A
+    /// source folder for etcd is as typed.
     pub cluster: Cluster,
-    /// The etcd version and its source; a source folder is as typed.
-    pub etcd: Etcd,
-    pub used_for: Option<Application>,
-    pub is_lab: bool,
-    pub firewall: Option<FirewallPolicy>,
     /// The folder for the cluster file, as typed.
     pub folder: String,
     pub source: Source,
@@ -227,12 +219,12 @@ fn save(
     replace_existing: bool,
     own_file: &mut Option<(PathBuf, String)>,
 ) -> Result<PathBuf, SaveError> {
-    let etcd = resolve_release(&answers.etcd)?;
+    let etcd = resolve_release(&answers.cluster.etcd)?;
     let folder = parse_path(&answers.folder);
     fs::create_dir_all(&folder).map_err(|error| cannot_save(&folder, &error))?;
     let folder = fs::canonicalize(&folder).map_err(|error| cannot_save(&folder, &error))?;
     let path = folder.join(CLUSTER_FILE);
-    let text = to_spec(answers, etcd).to_toml();
+    let text = with_full_paths(answers, etcd).to_toml();
 
     let existing = read_text(&path, FileKind::CLUSTER);
     let is_unedited = matches!(
@@ -241,7 +233,7 @@ fn save(
     );
     let is_own_draft = is_unedited && !cluster_lock::lock_path(&path).exists();
     let save_login = || {
-        mirror_login::save(&folder, &answers.etcd.source)
+        mirror_login::save(&folder, &answers.cluster.etcd.source)
             .map_err(|error| cannot_save(&folder.join(LOGIN_FILE), &error))
     };
     match existing {
@@ -299,8 +291,8 @@ fn resolve_release(etcd: &Etcd) -> Result<Etcd, SaveError> {
     Ok(etcd)
 }
 
-fn to_spec(answers: &NewCluster, etcd: Etcd) -> Spec {
-    let mut cluster = answers.cluster.clone();
+fn with_full_paths(answers: &NewCluster, etcd: Etcd) -> Cluster {
+    let mut cluster = Cluster { etcd: Arc::new(etcd), ..answers.cluster.clone() };
     if let Source::InPlace(_) = answers.source {
         cluster.tls = cluster.tls.under(&env::current_dir().unwrap_or_default());
     }
@@ -308,13 +300,7 @@ fn to_spec(answers: &NewCluster, etcd: Etcd) -> Spec {
     for member in &mut cluster.members {
         complete_paths(&mut member.login);
     }
-
-    Spec {
-        firewall: answers.firewall.clone(),
-        used_for: answers.used_for,
-        is_lab: answers.is_lab,
-        ..Spec::new(cluster, etcd)
-    }
+    cluster
 }
 
 /// Turns the paths of a pasted login into those that the cluster file needs.
@@ -373,16 +359,7 @@ mod tests {
     fn answers(folder: &Path, token: &str) -> NewCluster {
         let cluster = Cluster { token: token.parse().unwrap(), ..lab() };
         let source = Source::InPlace(cluster.tls.clone());
-        NewCluster {
-            cluster,
-            etcd: Etcd::default(),
-            used_for: None,
-            is_lab: false,
-            firewall: None,
-            folder: folder.display().to_string(),
-            source,
-            has_members: false,
-        }
+        NewCluster { cluster, folder: folder.display().to_string(), source, has_members: false }
     }
 
     #[test]
@@ -390,10 +367,14 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let source = ReleaseSource::Mirror("https://ci:secret@mirror.example/etcd".to_owned());
         let etcd = Etcd { source, version: Some(EtcdVersion::new(3, 6, 17)), ..Etcd::safe() };
-        let answers = NewCluster { etcd, ..answers(dir.path(), "one") };
+        let mut answers = answers(dir.path(), "one");
+        answers.cluster.etcd = Arc::new(etcd);
         let path = save(&answers, None, false, &mut None).unwrap();
         assert!(!fs::read_to_string(&path).unwrap().contains("secret@"));
-        assert_eq!(crate::app::cluster_file::read(&path).unwrap().etcd.source, answers.etcd.source);
+        assert_eq!(
+            crate::app::cluster_file::read(&path).unwrap().cluster.etcd.source,
+            answers.cluster.etcd.source
+        );
     }
 
     #[test]
@@ -401,7 +382,8 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let source = ReleaseSource::Folder(dir.path().to_owned());
         let etcd = Etcd { source, version: Some(EtcdVersion::new(3, 6, 17)), ..Etcd::safe() };
-        let answers = NewCluster { etcd, ..answers(&dir.path().join("new"), "one") };
+        let mut answers = answers(&dir.path().join("new"), "one");
+        answers.cluster.etcd = Arc::new(etcd);
         let message = "This folder has no etcd-v3.6.17-linux-amd64.tar.gz.";
         let refused = save(&answers, None, false, &mut None);
         assert_eq!(refused, Err(SaveError::Release(message.to_owned())));

@@ -95,13 +95,13 @@ impl PlanFiles {
 
     /// Uses placeholders if a file is missing. Any other problem is the `error` of all commands.
     fn without_vault(loaded: &LoadedCluster, error: Error) -> Result<Self> {
-        let (node_files, missing) = match Vault::open(&loaded.spec) {
+        let (node_files, missing) = match Vault::open(&loaded.cluster) {
             Ok(vault) => (vault.node_files().clone(), None),
             Err(VaultError::Unreadable { what, path, error })
                 if error.kind() == io::ErrorKind::NotFound =>
             {
                 let placeholder = |member: &Member| {
-                    (member.name.clone(), NodeFiles::for_member(loaded, &member.name))
+                    (member.name.clone(), NodeFiles::for_member(&loaded.cluster, member))
                 };
                 (loaded.cluster.members.iter().map(placeholder).collect(), Some((what, path)))
             }
@@ -146,13 +146,16 @@ pub(crate) fn assumed_surveys(
     release: Release,
 ) -> BTreeMap<MemberName, SurveyedNode> {
     let survey = |(name, files): (&MemberName, &NodeFiles)| {
-        (name.clone(), SurveyedNode::new(Facts::assumed(release), &files.etcd).for_files(files))
+        (
+            name.clone(),
+            SurveyedNode::new(Facts::assumed(release), &files.etcd, &loaded.cluster.backup)
+                .for_files(files),
+        )
     };
     let mut surveys: BTreeMap<_, _> = node_files.iter().map(survey).collect();
-    let locked = keys::is_set_up(loaded).then_some(&loaded.etcd.defaults);
+    let locked = keys::is_set_up(loaded).then_some(&loaded.cluster.etcd.defaults);
     ClusterDefaults::find(None, &surveys, locked).share(&mut surveys);
-    FirewallPlan::new(&loaded.cluster, loaded.firewall.as_ref(), &surveys, &[], Rules::ALL)
-        .share(&mut surveys);
+    FirewallPlan::new(&loaded.cluster, &surveys, &[], Rules::ALL).share(&mut surveys);
     surveys
 }
 
@@ -218,12 +221,11 @@ pub(crate) fn survey_nodes(
 
     let inputs = Inputs {
         cluster: &loaded.cluster,
-        firewall: loaded.firewall.as_ref(),
         applications: vault.map_or(&[], Vault::applications),
         request: &Request::default(),
         known: known.as_ref(),
         keeps_lock: lock.is_some(),
-        digest: &FileVersion::digest(&loaded.cluster, loaded.firewall.as_ref(), node_files),
+        digest: &FileVersion::digest(&loaded.cluster, node_files),
         now_unix: jiff::Timestamp::now().as_second(),
         rules: Rules::ALL,
     };

@@ -58,7 +58,7 @@ pub(super) fn certificates(
     let mut lacking = Vec::new();
     for member in newcomers(loaded).into_iter().chain(replaced) {
         let path = loaded.cluster.tls.cert_of(&member.name);
-        let mut names = loaded.certificate_names(member);
+        let mut names = loaded.cluster.certificate_names(member);
         names.push(ExtraName::Ip(member.address.ip()));
         let fits = files::read_pem(&path)
             .is_ok_and(|pem| extra_names::missing_in(&pem, &names).is_empty());

@@ -33,7 +33,7 @@ pub(crate) enum ShellError {
 
 /// The `ssh` command that logs in to a member's node.
 pub(crate) fn ssh_command(loaded: &LoadedCluster, member: &Member) -> Result<Command> {
-    let hosts = [member.ssh_host.as_deref(), member.jump_host(loaded.jump.as_deref())];
+    let hosts = [member.ssh_host.as_deref(), member.jump_host(loaded.cluster.jump.as_deref())];
     for host in hosts.into_iter().flatten().filter(|host| is_numeric_name(host)) {
         let is_alias = Settings::for_host(host, None, None).is_ok_and(|ssh| ssh.host != host);
         if !is_alias {
@@ -43,7 +43,7 @@ pub(crate) fn ssh_command(loaded: &LoadedCluster, member: &Member) -> Result<Com
 
     let options = ssh_options(loaded)?;
     let mut ssh = Command::new("ssh");
-    ssh.args(ssh_arguments(&loaded.cluster, loaded.jump.as_deref(), member, &options));
+    ssh.args(ssh_arguments(&loaded.cluster, loaded.cluster.jump.as_deref(), member, &options));
     Ok(ssh)
 }
 

@@ -317,7 +317,7 @@ fn with_summaries(
 ) -> BackupStatus {
     let now_unix = jiff::Timestamp::now().as_second();
     for (node, report) in reports {
-        let is_unlisted = (loaded.etcd.expected_backup().is_none()
+        let is_unlisted = (loaded.cluster.backup.expected().is_none()
             && report.files.values.schedule.is_some())
             || status.unreachable.iter().any(|(name, _)| name == node);
         if is_unlisted && let Some(timer) = &report.timer {
@@ -384,7 +384,7 @@ fn query_members(
     let reader = reader_with(loaded, Arc::clone(ssh) as _);
     let mut status = reader.poll();
     let mut polled = loaded.clone();
-    polled.spec.cluster = reader.cluster();
+    polled.cluster = reader.cluster();
 
     // A cause is not worth a prompt, or the wait for a machine that is off.
     let diagnoser = reader_with(&polled, Arc::new(ssh.non_interactive()));

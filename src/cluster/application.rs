@@ -1,4 +1,4 @@
-//! The programs that quorate can connect to a cluster. Other modules import them from [`crate::logic::spec`].
+//! The programs that quorate can connect to a cluster.
 //!
 //! This module has only what the cluster file and the plan need. Everything else about an
 //! application is in its `Profile`, in [`crate::logic::connect::profile`].

@@ -2,15 +2,80 @@
 
 mod after;
 
+use std::path::PathBuf;
+
 pub use self::after::AfterCommand;
 pub(crate) use self::after::hide_after;
 
 /// Where a node keeps its backups, unless the cluster file names another directory.
 pub const DEFAULT_DIR: &str = "/var/backups/etcd";
 
+/// A cluster's scheduled backups. The default is a lab's: none.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Backups {
+    /// `None`: the nodes make no scheduled backups.
+    pub policy: Option<BackupPolicy>,
+    pub origin: BackupOrigin,
+    /// The local file that has the policy's `after`. Whoever loads the cluster file has to read it.
+    pub after_file: Option<PathBuf>,
+}
+
+/// Who has decided on [`Backups::policy`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum BackupOrigin {
+    #[default]
+    File,
+    /// The file has no `[backup]`. A running cluster may not have the timers before its next `up`.
+    Default,
+    /// Like `Default`, and `cluster.lock` says that the nodes have got their timers.
+    InstalledDefault,
+}
+
+impl Backups {
+    /// What a cluster file without `[backup]` describes.
+    #[must_use]
+    pub fn daily() -> Self {
+        Self { origin: BackupOrigin::Default, ..Self::from_file(Some(BackupPolicy::default())) }
+    }
+
+    #[must_use]
+    pub fn from_file(policy: Option<BackupPolicy>) -> Self {
+        Self { policy, origin: BackupOrigin::File, after_file: None }
+    }
+
+    /// The policy that the file spells out.
+    pub fn in_file(&self) -> Option<&BackupPolicy> {
+        self.policy.as_ref().filter(|_| self.origin == BackupOrigin::File)
+    }
+
+    /// Whether the nodes make backups that the file does not mention.
+    pub fn is_default(&self) -> bool {
+        self.policy.is_some() && self.origin != BackupOrigin::File
+    }
+
+    /// Whether the nodes are not known to have the default backups yet.
+    pub fn awaits_default(&self) -> bool {
+        self.origin == BackupOrigin::Default
+    }
+
+    /// The policy whose timers a running cluster has to have.
+    pub fn expected(&self) -> Option<&BackupPolicy> {
+        self.policy.as_ref().filter(|_| !self.awaits_default())
+    }
+
+    /// Where the nodes keep their backups, scheduled or not.
+    pub fn dir(&self) -> &str {
+        self.policy.as_ref().map_or(DEFAULT_DIR, |policy| &policy.dir)
+    }
+
+    /// The command for the off-site copy.
+    pub fn after(&self) -> Option<&AfterCommand> {
+        self.policy.as_ref()?.after.as_ref()
+    }
+}
+
 /// When and how each node backs up its member.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct BackupPolicy {
     /// A calendar event as in systemd.time(7), such as `daily` or `*-*-* 00/6:00`.
     pub schedule: String,

@@ -1,10 +1,9 @@
-//! The etcd release and settings: the part of the cluster file outside [`Cluster`](super::Cluster).
+//! The etcd release and settings: `[etcd]` in the cluster file, and the client CA.
 
 use std::{collections::BTreeMap, fmt, path::PathBuf, str::FromStr};
 
 use super::{
     Address, EtcdVersion,
-    backup::BackupPolicy,
     defaults::{self, CORRUPTION_CHECK_FLAG, Defaults, PEER_NAME_FLAG},
     releases::Feature,
     secret_setting::is_secret,
@@ -23,8 +22,8 @@ const CLIENT_CERT_FLAGS: [(&str, &str); 2] =
 /// In a setting's value, this stands for each member's own `address`, as it is written in a URL.
 pub const ADDRESS_PLACEHOLDER: &str = "{address}";
 
-/// The etcd release, its settings, the client CA and the backups. The default is the handout's: the
-/// distribution's package, and nothing else.
+/// The etcd release, its settings and the client CA. The default is the handout's: the distribution's
+/// package, and nothing else.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Etcd {
     /// The upstream release to install; `None` installs the distribution's package.
@@ -40,11 +39,6 @@ pub struct Etcd {
     pub client_ca: Option<PathBuf>,
     /// The cluster file's `client_ca` names the members' CA, so that may be a shared one.
     pub admits_whole_ca: bool,
-    /// `None`: the nodes make no scheduled backups.
-    pub backup: Option<BackupPolicy>,
-    pub backup_origin: BackupOrigin,
-    /// The local file that has the policy's `after`. Whoever loads the cluster file has to read it.
-    pub after_file: Option<PathBuf>,
 }
 
 /// What a cluster gets where its file is silent.
@@ -55,17 +49,6 @@ pub enum Baseline {
     Handout,
     /// Daily backups, and the [`Defaults`] of a new cluster.
     Safe,
-}
-
-/// Who has decided on [`Etcd::backup`].
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum BackupOrigin {
-    #[default]
-    File,
-    /// The file has no `[backup]`. A running cluster may not have the timers before its next `up`.
-    Default,
-    /// Like `Default`, and `cluster.lock` says that the nodes have got their timers.
-    InstalledDefault,
 }
 
 /// Where an upstream release comes from.
@@ -104,52 +87,12 @@ impl Etcd {
     /// What a cluster file with only the required keys describes.
     #[must_use]
     pub fn safe() -> Self {
-        Self {
-            baseline: Baseline::Safe,
-            backup: Some(BackupPolicy::default()),
-            backup_origin: BackupOrigin::Default,
-            ..Self::default()
-        }
-    }
-
-    /// Leaves a lab only what its file asks for.
-    pub fn follow_handout(&mut self) {
-        self.baseline = Baseline::Handout;
-        if self.backup_origin != BackupOrigin::File {
-            (self.backup, self.backup_origin) = (None, BackupOrigin::File);
-        }
+        Self { baseline: Baseline::Safe, ..Self::default() }
     }
 
     /// Whether it is decided whose certificates the members accept from clients.
     pub fn names_client_ca(&self) -> bool {
         self.client_ca.is_some() || self.admits_whole_ca
-    }
-
-    /// Whether the file says `schedule = "none"`, where it would otherwise have backups.
-    pub fn declines_backups(&self) -> bool {
-        self.backup.is_none()
-            && self.backup_origin == BackupOrigin::File
-            && self.baseline == Baseline::Safe
-    }
-
-    /// The policy that the file spells out.
-    pub fn backup_in_file(&self) -> Option<&BackupPolicy> {
-        self.backup.as_ref().filter(|_| self.backup_origin == BackupOrigin::File)
-    }
-
-    /// Whether the nodes make backups that the file does not mention.
-    pub fn has_default_backups(&self) -> bool {
-        self.backup.is_some() && self.backup_origin != BackupOrigin::File
-    }
-
-    /// Whether the nodes are not known to have the default backups yet.
-    pub fn awaits_default_backups(&self) -> bool {
-        self.backup_origin == BackupOrigin::Default
-    }
-
-    /// The policy whose timers a running cluster has to have.
-    pub fn expected_backup(&self) -> Option<&BackupPolicy> {
-        self.backup.as_ref().filter(|_| !self.awaits_default_backups())
     }
 
     /// The settings of the member at `address`, without placeholders.

@@ -1,4 +1,4 @@
-//! A further name for the members' certificates. Other modules import it from [`crate::logic::spec`].
+//! A further name for the members' certificates.
 
 use std::{fmt, net::IpAddr, str::FromStr};
 

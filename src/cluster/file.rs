@@ -10,7 +10,6 @@ pub(crate) mod edit;
 mod error;
 pub(crate) mod etcd;
 mod firewall;
-pub(crate) mod spec;
 pub(crate) mod syntax;
 mod table;
 #[cfg(test)]
@@ -23,36 +22,23 @@ use std::{
     sync::Arc,
 };
 
+pub use self::error::{FileError, Problem};
 pub(crate) use self::{
     backup::NO_SCHEDULE,
     etcd::{DATA_DIR, flag_name},
 };
 use self::{
     error::error_at,
-    spec::Spec,
     table::{Located, Table, parse},
-};
-pub use self::{
-    error::{FileError, Problem},
-    write::{write, write_all},
 };
 use super::{
     Cluster, Etcd, Login, Member, MemberName, TlsPaths,
     address::{AddressError, stray_loopback},
-    etcd::BackupOrigin,
     member::{check_host, check_user},
 };
 
 /// The version of the format that this program reads and writes.
 pub const VERSION: i64 = 1;
-
-/// A parsed and validated cluster file.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Read {
-    pub cluster: Cluster,
-    /// One sentence for each setting that is valid but inadvisable.
-    pub warnings: Vec<String>,
-}
 
 /// The base directories for relative paths and `~/`.
 struct BaseDirs<'a> {
@@ -60,87 +46,83 @@ struct BaseDirs<'a> {
     home: Option<&'a Path>,
 }
 
-/// Parses a cluster file. Relative paths are resolved against `dir`, and `~/` against `home`.
-///
-/// # Errors
-/// The first problem in the file, with its line and a suggested fix.
-pub fn read(text: &str, dir: &Path, home: Option<&Path>) -> Result<Read, FileError> {
-    read_all(text, dir, home).map(|(read, _)| read)
-}
+impl Cluster {
+    /// Parses a cluster file. Relative paths are resolved against `dir`, and `~/` against `home`.
+    ///
+    /// # Errors
+    /// The first problem in the file, with its line and a suggested fix.
+    pub fn parse(text: &str, dir: &Path, home: Option<&Path>) -> Result<Self, FileError> {
+        let document = parse(text)?;
+        let root = Table::root(text, &document);
 
-/// Like [`read`], but also returns the etcd release and settings.
-///
-/// # Errors
-/// See [`read`].
-pub fn read_all(text: &str, dir: &Path, home: Option<&Path>) -> Result<(Read, Etcd), FileError> {
-    let spec = Spec::parse(text, dir, home)?;
-    let read = Read { warnings: spec.warnings(), cluster: Arc::unwrap_or_clone(spec.cluster) };
-    Ok((read, Arc::unwrap_or_clone(spec.etcd)))
-}
+        // Check the version first: other format versions can have other keys.
+        let version = root.required("version", Table::integer)?;
+        if version.value != VERSION {
+            return Err(error_at(version.line, Problem::Version(version.value)));
+        }
+        root.reject_unknown_keys(&[
+            "version",
+            "name",
+            "token",
+            "used_for",
+            "disposable",
+            "ssh",
+            "tls",
+            "etcd",
+            "backup",
+            "firewall",
+            "members",
+        ])?;
 
-fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileError> {
-    let document = parse(text)?;
-    let root = Table::root(text, &document);
+        let places = BaseDirs { dir, home };
+        let table = root.table("etcd", "in [etcd]")?;
+        let name = root.name("name", "the name")?.value;
+        let token = root.name("token", "the token")?.value;
+        let login = ssh(&root, &places)?;
+        let tls = tls(&root, &places)?;
+        let data_dir = PathBuf::from(etcd::data_dir(table.as_ref())?);
+        let members = members(&root, &places)?;
 
-    // Check the version first: other format versions can have other keys.
-    let version = root.required("version", Table::integer)?;
-    if version.value != VERSION {
-        return Err(error_at(version.line, Problem::Version(version.value)));
+        let mut cluster = Self {
+            disposable: root.boolean("disposable")?.is_some_and(|flag| flag.value),
+            etcd: Arc::new(etcd_options(&root, table.as_ref(), &places, &tls)?),
+            backup: backup::backups(&root, &places, &data_dir)?,
+            firewall: firewall::policy(&root)?,
+            members: client_address::add(&root, members)?,
+            purpose: clients::purpose(&root)?,
+            extra_names: clients::extra_names(&root)?,
+            jump: jump(&root)?,
+            name,
+            token,
+            login,
+            tls,
+            data_dir,
+        };
+        if cluster.purpose.is_lab() || cluster.disposable {
+            cluster.follow_handout();
+        }
+        Ok(cluster)
     }
-    root.reject_unknown_keys(&[
-        "version",
-        "name",
-        "token",
-        "used_for",
-        "disposable",
-        "ssh",
-        "tls",
-        "etcd",
-        "backup",
-        "firewall",
-        "members",
-    ])?;
 
-    let places = BaseDirs { dir, home };
-    let table = root.table("etcd", "in [etcd]")?;
-    let cluster = Cluster {
-        name: root.name("name", "the name")?.value,
-        token: root.name("token", "the token")?.value,
-        login: ssh(&root, &places)?,
-        tls: tls(&root, &places)?,
-        data_dir: etcd::data_dir(table.as_ref())?.into(),
-        members: members(&root, &places)?,
-    };
-    let is_lab = clients::is_lab(&root)?;
-    let disposable = root.boolean("disposable")?.is_some_and(|flag| flag.value);
-    let mut etcd = etcd_options(&root, table.as_ref(), &places, &cluster)?;
-    if is_lab || disposable {
-        etcd.follow_handout();
+    /// One sentence for each setting that is valid but inadvisable.
+    #[must_use]
+    pub fn warnings(&self) -> Vec<String> {
+        let mut warnings = size_warnings(self);
+        warnings.extend(self.members.iter().filter_map(port_warning));
+        warnings
     }
-
-    Ok(Spec {
-        firewall: firewall::policy(&root)?,
-        client_addresses: client_address::of_members(&root, &cluster.members)?,
-        cluster: Arc::new(cluster),
-        etcd: Arc::new(etcd),
-        used_for: clients::used_for(&root)?,
-        is_lab,
-        extra_names: clients::extra_names(&root)?,
-        jump: jump(&root)?,
-        disposable,
-    })
 }
 
-/// `table` is `[etcd]`. The client CA is in `[tls]`, and the backup policy in `[backup]`.
+/// `table` is `[etcd]`. The client CA is in `[tls]`.
 fn etcd_options(
     root: &Table<'_>,
     table: Option<&Table<'_>>,
     places: &BaseDirs<'_>,
-    cluster: &Cluster,
+    tls: &TlsPaths,
 ) -> Result<Etcd, FileError> {
     let mut etcd = Etcd::safe();
     match client_ca(root, places)? {
-        Some(ca) if ca == cluster.tls.ca => etcd.admits_whole_ca = true,
+        Some(ca) if ca == tls.ca => etcd.admits_whole_ca = true,
         ca => etcd.client_ca = ca,
     }
     if let Some(table) = table {
@@ -148,11 +130,6 @@ fn etcd_options(
         etcd.version = etcd::version(table)?;
         etcd.source = etcd::source(table, places)?;
         etcd.settings = etcd::settings(table)?;
-    }
-    if let Some(table) = root.table("backup", "in [backup]")? {
-        etcd.backup = backup::policy(&table, &cluster.data_dir)?;
-        etcd.backup_origin = BackupOrigin::File;
-        etcd.after_file = backup::after_file(&table, places)?.filter(|_| etcd.backup.is_some());
     }
     Ok(etcd)
 }
@@ -225,14 +202,13 @@ fn members(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<Vec<Member>, FileE
         }
 
         members.push(Member {
-            name: name.value,
-            address: address.value,
             login: login(
                 &table,
                 places,
                 ["ssh_user", "ssh_port", "ssh_identity", "ssh_known_hosts"],
             )?,
             ssh_host: table.ssh_name("ssh_host", "the host", check_host)?,
+            ..Member::new(name.value, address.value)
         });
     }
 

@@ -7,12 +7,14 @@ use serde::{Deserialize, Serialize};
 use super::{Address, MemberName, character};
 
 /// One etcd instance in the cluster.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
     /// Matches `hostname -s` on the member's node.
     pub name: MemberName,
-    /// The address that peers and clients connect to.
+    /// The address that peers and quorate connect to.
     pub address: Address,
+    /// A second address, for clients on another network.
+    pub client_address: Option<Address>,
     /// Overrides for the cluster's SSH settings.
     pub login: Login,
     /// The SSH destination, if it differs from `address`: a host name, a `~/.ssh/config` alias or
@@ -21,6 +23,18 @@ pub struct Member {
 }
 
 impl Member {
+    /// A member with only the required keys.
+    #[must_use]
+    pub fn new(name: MemberName, address: Address) -> Self {
+        Self { name, address, client_address: None, login: Login::default(), ssh_host: None }
+    }
+
+    /// The address that applications connect to.
+    #[must_use]
+    pub fn address_for_clients(&self) -> Address {
+        self.client_address.unwrap_or(self.address)
+    }
+
     /// The SSH destination: `ssh_host` if set, otherwise the address.
     #[must_use]
     pub fn host(&self) -> String {

@@ -2,14 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use serde::{Deserialize, Serialize};
-
 use super::MemberName;
 
 /// The local paths of a cluster's TLS files.
 ///
 /// `cert` and `key` can contain `{member}`, which gives each member its own pair.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TlsPaths {
     /// The CA certificate, or a bundle of several.
     pub ca: PathBuf,

@@ -21,11 +21,8 @@ use serde::{Deserialize, Serialize};
 use self::profile::{Api, Profile, Reload};
 use crate::{
     base::units::{TimeStyle, utc_time},
-    cluster::ClusterName,
-    logic::{
-        script::{fill, quote},
-        spec::Application,
-    },
+    cluster::{ClusterName, application::Application},
+    logic::script::{fill, quote},
 };
 
 const DAY_SECS: i64 = 24 * 60 * 60;

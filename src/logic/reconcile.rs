@@ -52,10 +52,7 @@ pub use self::{
     unfinished::{tls_move_finding, unfinished_restore, unfinished_upgrade},
 };
 use crate::{
-    cluster::{
-        Address, Cluster, ClusterId, Digest, MemberName, defaults::Defaults,
-        firewall::FirewallPolicy,
-    },
+    cluster::{Cluster, ClusterId, Digest, MemberName, defaults::Defaults},
     event::observation::KnownMember,
     logic::{
         connect::client_status::ClientStatus,
@@ -117,7 +114,6 @@ impl KnownCluster {
 #[derive(Clone, Copy, Debug)]
 pub struct Inputs<'a> {
     pub cluster: &'a Cluster,
-    pub firewall: Option<&'a FirewallPolicy>,
     pub applications: &'a [ClientStatus],
     pub request: &'a Request,
     pub known: Option<&'a KnownCluster>,
@@ -145,7 +141,7 @@ impl Inputs<'_> {
             _ => None,
         };
         let listed = listed.map_or(&[][..], Vec::as_slice);
-        FirewallPlan::new(self.cluster, self.firewall, surveys, listed, self.rules)
+        FirewallPlan::new(self.cluster, surveys, listed, self.rules)
     }
 
     /// The new content for `cluster.lock`; `None` if no member of `existing` serves.
@@ -180,9 +176,9 @@ impl Inputs<'_> {
             accepts_old_ca,
             client_listeners,
             defaults: defaults.settings.clone(),
-            has_default_backups: surveys.values().any(|node| {
-                node.inputs.etcd.has_default_backups() && node.facts.backup_timer.is_some()
-            }),
+            has_default_backups: surveys
+                .values()
+                .any(|node| node.inputs.backup.is_default() && node.facts.backup_timer.is_some()),
         })
     }
 }
@@ -223,8 +219,6 @@ pub struct Assessment {
     pub logins: LoginChange,
     /// The size of the largest database.
     pub db_bytes: Option<u64>,
-    /// The members that have a `client_address`.
-    pub client_addresses: BTreeMap<MemberName, Address>,
     pub now_unix: i64,
 }
 
@@ -274,10 +268,6 @@ impl Assessment {
             request: observer.request(),
             lineage: observer.lineage(),
             db_bytes: all.values().filter_map(|node| node.facts.db_bytes).max(),
-            client_addresses: all
-                .iter()
-                .filter_map(|(name, node)| Some((name.clone(), node.inputs.client_address?)))
-                .collect(),
             logins: restore::login_change(observer),
             v2_api: V2Api::of_cluster(all.values()),
             restored,

@@ -68,9 +68,10 @@ mod tests {
     #[test]
     fn the_sample_opens_the_metrics_port_and_leaves_the_rest_to_the_defaults() {
         let sample = include_str!("../../assets/cluster.toml");
-        let (_, etcd) = crate::cluster::file::read_all(sample, "/lab".as_ref(), None).unwrap();
+        let cluster = crate::cluster::Cluster::parse(sample, "/lab".as_ref(), None).unwrap();
         let version = Some(crate::cluster::releases::RECOMMENDED);
         let settings = with_metrics(METRICS_URL).settings;
-        assert_eq!(etcd, Etcd { version, settings, ..Etcd::safe() });
+        assert_eq!(*cluster.etcd, Etcd { version, settings, ..Etcd::safe() });
+        assert_eq!(cluster.backup, crate::cluster::backup::Backups::daily());
     }
 }

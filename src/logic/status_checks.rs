@@ -30,7 +30,6 @@ use crate::{
             folder_age::{FolderAge, FolderVersion},
             unfinished_upgrade,
         },
-        spec::Spec,
         status::{Health, Status},
         steps::{
             NodeFiles,
@@ -42,7 +41,7 @@ use crate::{
 
 /// The facts about a cluster and its folder.
 pub struct Observed<'a> {
-    pub spec: &'a Spec,
+    pub cluster: &'a Cluster,
     /// Has other members than the cluster file if a newer folder has changed them.
     pub polled: &'a Cluster,
     pub node_files: &'a BTreeMap<MemberName, NodeFiles>,
@@ -102,7 +101,7 @@ impl Observed<'_> {
             all.extend(self.names_without_certificate());
         }
         all.extend(self.outdated_applications());
-        all.extend(client_network::finding(self.spec));
+        all.extend(client_network::finding(self.cluster));
         all.extend(self.lockouts(&ports));
         all.extend(drift.warning());
 
@@ -187,7 +186,7 @@ impl Observed<'_> {
         // The newer folder may have replaced the distribution's package with a release.
         let newer_release =
             versions().max().filter(|_| age == FolderAge::Older && minors.unique().count() > 1);
-        unfinished_upgrade(self.spec.etcd.version.or(newer_release), versions())
+        unfinished_upgrade(self.cluster.etcd.version.or(newer_release), versions())
     }
 
     fn full_disks(&self) -> impl Iterator<Item = Diagnosis> {
@@ -214,7 +213,7 @@ impl Observed<'_> {
             nodes: self.reports.iter().map(|(node, report)| (node, &report.client_port)).collect(),
             cluster: self.polled,
             status: self.status,
-            policy: self.spec.firewall.as_ref(),
+            policy: self.cluster.firewall.as_ref(),
             records,
         }
     }

@@ -19,11 +19,10 @@ pub use self::{
     save::save,
 };
 use crate::{
-    cluster::{Address, Cluster, Etcd, Member, MemberName},
+    cluster::{Cluster, Member, MemberName},
     event::observation::KnownMember,
     logic::{
         findings::Diagnosis,
-        spec::ExtraName,
         survey::{Facts, facts::RunningEtcd, records::FileVersion},
     },
     runtime::fetch::{Certificates, RemoteKey},
@@ -31,14 +30,9 @@ use crate::{
 
 /// A running cluster, described as its cluster file.
 pub struct Discovery {
-    /// The certificates' paths are relative to the cluster file.
+    /// The certificates' paths are relative to the cluster file. Its jump host is the first
+    /// machine, if some members can be reached only through it.
     pub cluster: Cluster,
-    pub etcd: Etcd,
-    /// The first machine, if some members can be reached only through it.
-    pub jump: Option<String>,
-    /// The names that only the members' server certificates have.
-    extra_names: Vec<ExtraName>,
-    client_addresses: BTreeMap<MemberName, Address>,
     /// The members that have to be asked at another address than their own.
     client_listeners: BTreeMap<MemberName, IpAddr>,
     /// The member list. Without a quorum, it comes from the members' settings and data.

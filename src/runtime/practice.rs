@@ -414,7 +414,6 @@ fn on_each(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::file;
 
     #[test]
     fn interface_names_fit_the_kernel_limit() {
@@ -449,9 +448,9 @@ mod tests {
 
         fs::remove_file(lab_dir.file(lab::CLUSTER_FILE)).unwrap();
         provision(None).unwrap();
-        let (read, etcd) = file::read_all(&written(), lab_dir.dir(), None).unwrap();
-        assert_eq!((etcd.version, etcd.source), (None, Source::Upstream));
-        assert_eq!(written(), file::write(&read.cluster), "as it was without the option");
+        let cluster = crate::cluster::Cluster::parse(&written(), lab_dir.dir(), None).unwrap();
+        assert_eq!((cluster.etcd.version, &cluster.etcd.source), (None, &Source::Upstream));
+        assert_eq!(written(), cluster.to_toml(), "as it was without the option");
         let error = provision(Some("3.7.4")).unwrap_err();
         assert!(error.starts_with("the etcd of the existing machines is Debian's package, not"));
     }

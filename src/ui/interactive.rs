@@ -203,7 +203,10 @@ fn confirm_disposable(terminal: &mut terminal::Session, loaded: &LoadedCluster) 
     }
     let model = Model::from(Context {
         page: PageId::Disposable,
-        inputs: Arc::new(RunInputs { spec: Some(loaded.spec.clone()), ..RunInputs::default() }),
+        inputs: Arc::new(RunInputs {
+            cluster: Some(Arc::clone(&loaded.cluster)),
+            ..RunInputs::default()
+        }),
         appearance: terminal::detect_appearance(|name| std::env::var(name).ok()),
         ..Context::default()
     });
@@ -272,8 +275,8 @@ fn run_once(
         inputs: Arc::new(RunInputs {
             request,
             is_approved,
-            spec: Some(loaded.spec.clone()),
-            used_for: loaded.used_for,
+            cluster: Some(Arc::clone(&loaded.cluster)),
+            used_for: loaded.cluster.purpose.application(),
             signer,
             course,
         }),

@@ -11,10 +11,8 @@
     reason = "old names; helpers that clippy does not see as tests; signatures in full"
 )]
 
-mod cluster;
 mod enums;
 mod event;
 #[path = "../shared/isolation.rs"]
 mod isolation;
-mod pki;
 mod stored;

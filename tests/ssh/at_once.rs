@@ -73,6 +73,7 @@ fn keys_of_several_machines_are_asked_about_at_once() {
     let member = |(index, server): (usize, &Server)| Member {
         name: format!("n{index}").parse().unwrap(),
         address: "127.0.0.1".parse().unwrap(),
+        client_address: None,
         login: Login {
             user: Some("root".to_owned()),
             port: Some(server.address.port()),

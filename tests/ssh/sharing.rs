@@ -28,7 +28,7 @@ fn member(server: &Server, user: &str) -> Member {
         identity: spec.identity,
         known_hosts: spec.known_hosts,
     };
-    Member { name: spec.name, address: "127.0.0.1".parse().unwrap(), login, ssh_host: None }
+    Member { login, ..Member::new(spec.name, "127.0.0.1".parse().unwrap()) }
 }
 
 fn connector(answers: &[&str]) -> (SshConnector, Arc<FakePrompter>) {

@@ -220,7 +220,7 @@ fn from_file_ca(
     folder: &Path,
     is_own_folder: bool,
 ) -> Result<Certified> {
-    let signer = loaded.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca);
+    let signer = loaded.cluster.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca);
     let accepted = files::read(signer).failed_to(format!("read {}", signer.display()))?;
     let way_in = ClientAccess {
         trusted_cas: trust::cas(&new.ca),
@@ -314,7 +314,7 @@ fn obtain(
     };
     let wanted = credentials::Request {
         ca: &loaded.cluster.tls.ca,
-        client_ca: loaded.etcd.client_ca.as_deref(),
+        client_ca: loaded.cluster.etcd.client_ca.as_deref(),
         folder,
         stem: client.file_stem(),
         common_name: client.common_name(),
@@ -331,8 +331,7 @@ fn obtain(
 
     // quorate's own CA has its key somewhere, and the advice is to fetch it. In a lab, the teacher
     // may have that key.
-    let has_no_issuer =
-        matches!(&error, BadAuthority::NoKey { ca, .. } if loaded.is_lab || !ca_key::is_own(ca));
+    let has_no_issuer = matches!(&error, BadAuthority::NoKey { ca, .. } if loaded.cluster.purpose.is_lab() || !ca_key::is_own(ca));
     let members_pair = members_pair(loaded).filter(|_| has_no_issuer);
     let shared = credentials::Request { spare: members_pair.clone(), ..wanted }.obtain().ok();
     match shared {

@@ -61,7 +61,7 @@ fn read_cas_from_folder(loaded: &LoadedCluster, connection: &mut Connection) {
     let mut cas = content(&connection.folder.join(CA_FILE));
     connection.way_in.trusted_cas = trust::cas(&cas);
 
-    cas.extend(loaded.etcd.client_ca.iter().flat_map(|path| content(path)));
+    cas.extend(loaded.cluster.etcd.client_ca.iter().flat_map(|path| content(path)));
     let chain = content(&connection.folder.join(format!("{}.crt", connection.client.file_stem())));
     connection.way_in.issuer = trust::signers(&cas, &chain).pop_first();
 }
@@ -74,9 +74,13 @@ fn requirements(loaded: &LoadedCluster, read: &ReadFile<'_>) -> Requirements {
     let certificates: BTreeSet<_> = certificates.collect();
 
     // A CA file that has not signed quorate's own certificate is a mistake, and not a new CA.
-    let clients_ca = content(loaded.etcd.client_ca.as_ref().unwrap_or(&tls.ca));
+    let clients_ca = content(loaded.cluster.etcd.client_ca.as_ref().unwrap_or(&tls.ca));
     let [operator, _] = Client::Operator.pair(&loaded.cluster);
-    let path = if loaded.etcd.client_ca.is_some() { Some(&operator) } else { certificates.first() };
+    let path = if loaded.cluster.etcd.client_ca.is_some() {
+        Some(&operator)
+    } else {
+        certificates.first()
+    };
     let certificate = path.and_then(|path| read(path).ok());
     let is_mistake = certificate.is_some_and(|pem| trust::signers(&clients_ca, &pem).is_empty());
 

@@ -23,33 +23,32 @@ pub(super) fn addresses(hosts: &Hosts) -> BTreeSet<String> {
 pub(super) fn for_clients(loaded: &LoadedCluster) -> Hosts {
     let listing = lock_file::listing(loaded);
     let members = loaded.cluster.members.iter();
-    members.map(|member| (member.name.clone(), client_host(loaded, &listing, member))).collect()
+    members.map(|member| (member.name.clone(), client_host(&listing, member))).collect()
 }
 
-fn client_host(loaded: &LoadedCluster, listing: &Listing, member: &Member) -> String {
+fn client_host(listing: &Listing, member: &Member) -> String {
     let listed = Endpoint::listed(member, Port::Client, &listing.members);
     let Endpoint { address, name, .. } =
         if listed.has_tls { listed } else { Endpoint::standard(member, Port::Client) };
     let port = address.port();
 
     // A loopback URL leads to the member only on its own node.
-    let can_use_name =
-        !address.ip().is_loopback() && !loaded.client_addresses.contains_key(&member.name);
+    let can_use_name = !address.ip().is_loopback() && member.client_address.is_none();
     match (name, listing.client_listeners.get(&member.name)) {
         (Some(name), _) if can_use_name => format!("{name}:{port}"),
         (_, Some(listener)) => SocketAddr::new(*listener, port).to_string(),
-        (_, None) => at_port(loaded, member, port),
+        (_, None) => at_port(member, port),
     }
 }
 
 /// The ports that serve metrics without a certificate, if the cluster file has them.
 pub(super) fn for_metrics(loaded: &LoadedCluster) -> Option<Hosts> {
-    let port = metrics_port(&loaded.etcd)?;
+    let port = metrics_port(&loaded.cluster.etcd)?;
     let host = |member: &Member| {
-        let host = if has_metrics_on_address(&loaded.etcd) {
+        let host = if has_metrics_on_address(&loaded.cluster.etcd) {
             SocketAddr::new(member.address.ip(), port).to_string()
         } else {
-            at_port(loaded, member, port)
+            at_port(member, port)
         };
         (member.name.clone(), host)
     };
@@ -63,6 +62,6 @@ pub(super) fn plain_member(loaded: &LoadedCluster) -> Option<&MemberName> {
     loaded.cluster.members.iter().find(is_plain).map(|member| &member.name)
 }
 
-fn at_port(loaded: &LoadedCluster, member: &Member, port: u16) -> String {
-    SocketAddr::new(loaded.client_address(member).ip(), port).to_string()
+fn at_port(member: &Member, port: u16) -> String {
+    SocketAddr::new(member.address_for_clients().ip(), port).to_string()
 }

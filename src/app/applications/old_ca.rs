@@ -19,11 +19,11 @@ pub(super) fn on_nodes(loaded: &LoadedCluster, reader: &StatusReader) -> Option<
     let tls = &loaded.cluster.tls;
     let member_cas = trust::cas(&files::read(&tls.ca).ok()?);
     let client_cas =
-        trust::cas(&files::read(loaded.etcd.client_ca.as_ref().unwrap_or(&tls.ca)).ok()?);
+        trust::cas(&files::read(loaded.cluster.etcd.client_ca.as_ref().unwrap_or(&tls.ca)).ok()?);
 
     for member in &loaded.cluster.members {
         let Some(member_ca) = signer(reader, &member.name, CA, CERT) else { continue };
-        let client_ca = if loaded.etcd.client_ca.is_some() {
+        let client_ca = if loaded.cluster.etcd.client_ca.is_some() {
             signer(reader, &member.name, CLIENT_CA, CLIENT_CERT)
         } else {
             None

@@ -56,7 +56,8 @@ impl<'a> Tester<'a> {
     }
 
     pub(super) fn test_metrics_port(&self) -> Result<Option<Proof>> {
-        metrics_port(&self.loaded.etcd).map_or(Ok(None), |port| self.test(Entry::MetricsPort(port)))
+        metrics_port(&self.loaded.cluster.etcd)
+            .map_or(Ok(None), |port| self.test(Entry::MetricsPort(port)))
     }
 
     /// Whether members have another CA, and a newer copy of the folder has changed their nodes.

@@ -23,7 +23,7 @@ use crate::{
 
 /// Whether the cluster is yet to be set up, and its file leaves the clients' CA to quorate.
 pub(crate) fn is_open_question(loaded: &LoadedCluster) -> bool {
-    let etcd = &loaded.etcd;
+    let etcd = &loaded.cluster.etcd;
     etcd.baseline == Baseline::Safe && !etcd.names_client_ca() && !keys::is_set_up(loaded)
 }
 

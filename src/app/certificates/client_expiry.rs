@@ -44,7 +44,8 @@ pub(crate) fn list(loaded: &LoadedCluster) -> io::Result<Vec<ClientCertificate>>
     let beside_ca = clients.into_iter().chain([root]).filter_map(|(label, paths, renewed_by)| {
         let pair = read_pair(&paths)?;
         let ca =
-            files::read(loaded.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca)).ok()?;
+            files::read(loaded.cluster.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca))
+                .ok()?;
         let end_unix = Bundle::read(&ca, &pair.cert_pem, &pair.key_pem).ok()?.ends()?;
         Some(ClientCertificate { label: label.to_owned(), end_unix, renewed_by })
     });

@@ -21,7 +21,7 @@ use crate::{
 /// Whether a CA of quorate's own has expired or is postdated, so that only a new one can renew anything.
 pub(crate) fn is_needed(loaded: &LoadedCluster) -> bool {
     let now = jiff::Timestamp::now().as_second();
-    let cas = [&loaded.cluster.tls.ca].into_iter().chain(&loaded.etcd.client_ca);
+    let cas = [&loaded.cluster.tls.ca].into_iter().chain(&loaded.cluster.etcd.client_ca);
     cas.into_iter().any(|ca| has_expired(ca, now)) || is_postdated(loaded, now)
 }
 
@@ -47,7 +47,7 @@ pub(crate) fn issue(
 ) -> Result<Renewal, RenewalError> {
     super::renewal::require_own_files(loaded)?;
     let ca = &*loaded.cluster.tls.ca;
-    let client_ca = loaded.etcd.client_ca.as_deref();
+    let client_ca = loaded.cluster.etcd.client_ca.as_deref();
     let folder = ca.parent().unwrap_or(Path::new("."));
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
     let now = jiff::Timestamp::now().as_second();
@@ -75,7 +75,7 @@ pub(crate) fn issue(
 
     let issued = wanted.reissue(
         &OldCertificates::read(&old),
-        &|member| loaded.certificate_names(member),
+        &|member| loaded.cluster.certificate_names(member),
         now,
         validity,
     )?;
@@ -85,7 +85,7 @@ pub(crate) fn issue(
 /// Notes the clients' present CA in `cluster.lock`, if its certificates were issued from another
 /// folder. The run that applies the new CA then keeps accepting this one.
 pub(super) fn keep_for_unknown_clients(loaded: &LoadedCluster) -> io::Result<()> {
-    let ca = loaded.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca);
+    let ca = loaded.cluster.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca);
     let Some(mut lock) = cluster_lock::read(&loaded.file)? else { return Ok(()) };
     let knows_all_clients = !lock.has_unknown_clients && !ca_key::is_missing(ca);
     // A CA that is noted already is the one in use: its successor has not been applied.

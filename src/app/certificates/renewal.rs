@@ -105,7 +105,7 @@ pub(crate) fn issue_all(loaded: &LoadedCluster, validity: Validity) -> Result<Re
 pub(crate) fn can_renew_only_clients(loaded: &LoadedCluster) -> bool {
     let read = |ca: &Path| Authority::read(ca, jiff::Timestamp::now().as_second());
     super::ca_key::is_missing(&loaded.cluster.tls.ca)
-        && loaded.etcd.client_ca.as_deref().is_some_and(|ca| read(ca).is_ok())
+        && loaded.cluster.etcd.client_ca.as_deref().is_some_and(|ca| read(ca).is_ok())
 }
 
 pub(crate) fn issue_for_clients(loaded: &LoadedCluster, validity: Validity) -> Result<Renewal> {
@@ -125,8 +125,11 @@ pub(crate) fn add_extra_names(loaded: &LoadedCluster, vault: &Vault) -> Option<R
     let mut lacking = Vec::new();
     for member in &loaded.cluster.members {
         let (files, _) = vault.tls(&member.name)?;
-        if !extra_names::missing_in(files.cert.as_bytes(), &loaded.certificate_names(member))
-            .is_empty()
+        if !extra_names::missing_in(
+            files.cert.as_bytes(),
+            &loaded.cluster.certificate_names(member),
+        )
+        .is_empty()
         {
             lacking.push(loaded.cluster.tls.cert_of(&member.name));
         }
@@ -150,7 +153,7 @@ pub(crate) fn reissue(
 ) -> Result<Renewal> {
     require_own_files(loaded)?;
     let ca = &loaded.cluster.tls.ca;
-    let client_ca = loaded.etcd.client_ca.as_deref();
+    let client_ca = loaded.cluster.etcd.client_ca.as_deref();
     let folder = ca.parent().unwrap_or(Path::new("."));
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
     let now = jiff::Timestamp::now().as_second();
@@ -172,7 +175,7 @@ pub(crate) fn reissue(
     let set = wanted
         .reissue(
             &OldCertificates::read(&certificates),
-            &|member| loaded.certificate_names(member),
+            &|member| loaded.cluster.certificate_names(member),
             now,
             validity,
         )?

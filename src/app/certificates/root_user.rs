@@ -15,7 +15,7 @@ use crate::{
 /// Writes the pair beside the CA, and returns its paths. Keeps a pair that etcd will accept for over
 /// 30 more days, and moves any other aside.
 pub(crate) fn issue(loaded: &LoadedCluster, validity: Validity) -> Result<Vec<PathBuf>> {
-    let signer = loaded.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca);
+    let signer = loaded.cluster.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca);
     let paths = root_user::pair(&loaded.cluster);
     let now = jiff::Timestamp::now().as_second();
     if is_usable(&paths, signer, now) {

@@ -19,7 +19,7 @@ pub(crate) fn complete(loaded: &LoadedCluster) {
         log_failure(mirror_login::ignore(loaded.dir()));
     }
     if let Some((folder, name)) =
-        loaded.etcd.after_file.as_deref().and_then(|path| reachable_place(loaded, path))
+        loaded.cluster.backup.after_file.as_deref().and_then(|path| reachable_place(loaded, path))
     {
         log_failure(after_file::ignore(&folder, &name));
     }
@@ -35,7 +35,7 @@ pub(crate) struct KeyPlaces(Vec<(PathBuf, String)>);
 impl KeyPlaces {
     pub(crate) fn of(loaded: &LoadedCluster) -> Self {
         let mut paths: Vec<_> = local_pairs(loaded).into_iter().map(|pair| pair.key).collect();
-        paths.extend(loaded.etcd.client_ca.as_deref().map(key_beside));
+        paths.extend(loaded.cluster.etcd.client_ca.as_deref().map(key_beside));
         Self(paths.iter().filter_map(|path| reachable_place(loaded, path)).collect())
     }
 

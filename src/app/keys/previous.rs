@@ -86,7 +86,7 @@ fn save(pair: &LocalPair) -> io::Result<()> {
 
 /// The saved pair and its expiry, if it is from the folder's present CA.
 fn load(loaded: &LoadedCluster, pair: &LocalPair) -> Option<(StandIn, i64)> {
-    let client_ca = loaded.etcd.client_ca.as_ref().filter(|_| pair.role == Role::Client);
+    let client_ca = loaded.cluster.etcd.client_ca.as_ref().filter(|_| pair.role == Role::Client);
     let ca = files::read_pem(client_ca.unwrap_or(&loaded.cluster.tls.ca)).ok()?;
     let certificate = files::read(&copy_path(pair).ok()?).ok()?;
     let key = Secret::new(files::read_pem(&pair.key).ok()?);

@@ -83,14 +83,14 @@ impl Evidence<'_> {
         let uncertified = loaded.cluster.members.iter().filter(lacks_address);
 
         Observed {
-            spec: vault.spec(),
+            cluster: vault.cluster(),
             polled: &loaded.cluster,
             node_files,
             applications: vault.applications(),
             is_managed: lock_file::is_managed(loaded),
             locked_id: vault.listed_cluster(),
             missing_names: certificates
-                .flat_map(|pem| extra_names::missing_in(pem, &loaded.extra_names))
+                .flat_map(|pem| extra_names::missing_in(pem, &loaded.cluster.extra_names))
                 .cloned()
                 .collect(),
             uncertified: uncertified.map(|member| member.name.clone()).collect(),

@@ -27,14 +27,11 @@ use crate::{
         plain_run::plain_connector,
         stream,
     },
-    cluster::ClusterName,
-    logic::{
-        connect::{
-            Client,
-            outcome::{Level, Outcome},
-            profile::Profile,
-        },
-        spec::Application,
+    cluster::{ClusterName, application::Application},
+    logic::connect::{
+        Client,
+        outcome::{Level, Outcome},
+        profile::Profile,
     },
     ui::plain::lines::Paint,
 };

@@ -92,14 +92,14 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     let node_files = &files.node_files;
     let text = if args.form == Some(PlanFormat::Sh) {
         let file = path::absolute(&loaded.file)?;
-        let jump = loaded.jump.as_deref();
+        let jump = loaded.cluster.jump.as_deref();
         shell_script::as_sh(&file, jump, cluster, node_files, &surveys, basis)
     } else {
         let argument = loaded.argument();
         let surveys = assessed.as_ref().map_or(&surveys, |nodes| &nodes.surveys);
         let mut plan = PlanText::new(cluster, node_files, surveys, basis)
             .for_cluster(&argument)
-            .used_for(loaded.used_for);
+            .used_for(loaded.cluster.purpose.application());
         if let Some(assessment) = assessed.as_ref().map(|nodes| &nodes.assessment) {
             plan = plan.with_changes(node_files, surveys, assessment, assessment.plan());
         }
@@ -162,7 +162,7 @@ fn print_manifest(loaded: &LoadedCluster, args: &PlanArgs) -> Result<Exit> {
         return Err(usage_error("a Puppet manifest is for new machines; leave out --live"));
     }
     let manifest = puppet_manifest(loaded, args.release)?;
-    warn(loaded.etcd.source.mirror().and_then(|url| url.login).map(|_| {
+    warn(loaded.cluster.etcd.source.mirror().and_then(|url| url.login).map(|_| {
         format!(
             "the manifest leaves out the mirror's login; on every machine, write USER:PASSWORD, as \
              it is in the URL, to {MIRROR_LOGIN_FILE}, with mode 0600"

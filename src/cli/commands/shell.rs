@@ -126,7 +126,7 @@ fn format_lesson(
 
 /// The step's title, and the beginning of its purpose.
 fn introduction(loaded: &LoadedCluster, member: &Member, step: Step, paint: Paint) -> Vec<String> {
-    let lesson = lesson_for(step, loaded.etcd.version.is_some());
+    let lesson = lesson_for(step, loaded.cluster.etcd.version.is_some());
     let position = Step::BOOTSTRAP
         .iter()
         .position(|candidate| *candidate == step)

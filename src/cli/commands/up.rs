@@ -154,7 +154,7 @@ fn confirm_disposable(
     loaded: &LoadedCluster,
     given: Option<&str>,
 ) -> Result<()> {
-    if given.is_some() && !loaded.disposable {
+    if given.is_some() && !loaded.cluster.disposable {
         let file = loaded.file.display();
         return Err(usage_error(format!("--disposable needs disposable = true in {file}")));
     }

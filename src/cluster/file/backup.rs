@@ -8,16 +8,24 @@ use super::{
     etcd::{is_absolute_path, unsafe_path_char},
     table::{Located, Table},
 };
-use crate::cluster::backup::{AfterCommand, BackupPolicy, check_schedule};
+use crate::cluster::backup::{AfterCommand, BackupPolicy, Backups, check_schedule};
 
 /// The schedule of a cluster that goes without backups.
 pub(crate) const NO_SCHEDULE: &str = "none";
 
-/// `None` for [`NO_SCHEDULE`].
-pub(super) fn policy(
-    table: &Table<'_>,
+pub(super) fn backups(
+    root: &Table<'_>,
+    places: &BaseDirs<'_>,
     data_dir: &Path,
-) -> Result<Option<BackupPolicy>, FileError> {
+) -> Result<Backups, FileError> {
+    let Some(table) = root.table("backup", "in [backup]")? else { return Ok(Backups::daily()) };
+    let policy = policy(&table, data_dir)?;
+    let after_file = after_file(&table, places)?.filter(|_| policy.is_some());
+    Ok(Backups { after_file, ..Backups::from_file(policy) })
+}
+
+/// `None` for [`NO_SCHEDULE`].
+fn policy(table: &Table<'_>, data_dir: &Path) -> Result<Option<BackupPolicy>, FileError> {
     table.reject_unknown_keys(&["schedule", "keep", "dir", "after", "after_file"])?;
 
     let mut policy = BackupPolicy::default();
@@ -55,10 +63,7 @@ pub(super) fn policy(
 }
 
 /// The local file that has the command, instead of `after`.
-pub(super) fn after_file(
-    table: &Table<'_>,
-    places: &BaseDirs<'_>,
-) -> Result<Option<PathBuf>, FileError> {
+fn after_file(table: &Table<'_>, places: &BaseDirs<'_>) -> Result<Option<PathBuf>, FileError> {
     if let (Some(Located { value: text, line }), Some(_)) =
         (table.text("after_file")?, table.text("after")?)
     {
@@ -83,14 +88,13 @@ fn dir_problem(dir: &str, data_dir: &Path) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::file::{read_all, write_all};
+    use crate::cluster::Cluster;
 
     fn parse(lines: &str) -> Result<Option<BackupPolicy>, String> {
         let text = format!("{}\n{lines}\n", include_str!("../../../assets/cluster.toml"));
-        let (read, etcd) = read_all(&text, Path::new("/lab"), None).map_err(|e| e.to_string())?;
-        let written = write_all(&read.cluster, &etcd);
-        assert_eq!(read_all(&written, Path::new("/lab"), None).unwrap().1, etcd);
-        Ok(etcd.backup)
+        let cluster = Cluster::parse(&text, Path::new("/lab"), None).map_err(|e| e.to_string())?;
+        assert_eq!(Cluster::parse(&cluster.to_toml(), Path::new("/lab"), None).unwrap(), cluster);
+        Ok(cluster.backup.policy)
     }
 
     #[test]
@@ -109,11 +113,11 @@ mod tests {
     fn promise_6_a_command_from_its_own_file_is_not_written_into_the_cluster_file() {
         let sample = include_str!("../../../assets/cluster.toml");
         let text = format!("{sample}\n[backup]\nafter_file = 'command'\n");
-        let (read, mut etcd) = read_all(&text, Path::new("/lab"), None).unwrap();
-        assert_eq!(etcd.after_file.as_deref(), Some(Path::new("/lab/command")));
+        let mut cluster = Cluster::parse(&text, Path::new("/lab"), None).unwrap();
+        assert_eq!(cluster.backup.after_file.as_deref(), Some(Path::new("/lab/command")));
 
-        etcd.backup.as_mut().unwrap().after = AfterCommand::new("PASSWORD=sesame true");
-        let written = write_all(&read.cluster, &etcd);
+        cluster.backup.policy.as_mut().unwrap().after = AfterCommand::new("PASSWORD=sesame true");
+        let written = cluster.to_toml();
         assert!(written.contains("after_file = \"/lab/command\"") && !written.contains("sesame"));
     }
 

@@ -1,38 +1,27 @@
 //! `client_address` in `[[members]]`: a second address, for clients on another network.
 
-use std::collections::BTreeMap;
-
 use super::{
     error::{FileError, Problem, error_at},
     table::{Located, Table},
 };
-use crate::cluster::{Address, Member, MemberName};
+use crate::cluster::{Address, Member};
 
-/// `members` are the parsed `[[members]]` of `root`.
-pub(super) fn of_members(
-    root: &Table<'_>,
-    members: &[Member],
-) -> Result<BTreeMap<MemberName, Address>, FileError> {
+/// `members` are the parsed `[[members]]` of `root`. A conflict can be with any of their addresses.
+pub(super) fn add(root: &Table<'_>, mut members: Vec<Member>) -> Result<Vec<Member>, FileError> {
     let tables = root.tables("members", "in [[members]]")?.unwrap_or_default();
-    let mut addresses = BTreeMap::new();
-    for (table, member) in tables.iter().zip(members) {
+    for (index, table) in tables.iter().enumerate() {
         let Some(Located { value: text, line }) = table.text("client_address")? else { continue };
         let address = text.parse().map_err(|why| error_at(line, Problem::Address(why)))?;
-        if let Some(why) = conflict(address, member, members, &addresses) {
+        if let Some(why) = conflict(address, &members[index], &members) {
             return Err(error_at(line, Problem::Word { what: "the client address", text, why }));
         }
-        addresses.insert(member.name.clone(), address);
+        members[index].client_address = Some(address);
     }
-    Ok(addresses)
+    Ok(members)
 }
 
 /// The problem and its fix, as a clause.
-fn conflict(
-    address: Address,
-    member: &Member,
-    members: &[Member],
-    taken: &BTreeMap<MemberName, Address>,
-) -> Option<String> {
+fn conflict(address: Address, member: &Member, members: &[Member]) -> Option<String> {
     let advice = format!("use the address that {} has in the clients' network", member.name);
     if address == member.address {
         Some("is the same as address, where clients can connect anyway; delete the line".to_owned())
@@ -41,8 +30,8 @@ fn conflict(
     } else if let Some(other) = members.iter().find(|other| other.address == address) {
         Some(format!("is the address of {}; {advice}", other.name))
     } else {
-        let (other, _) = taken.iter().find(|(_, other)| **other == address)?;
-        Some(format!("is already that of {other}; {advice}"))
+        let other = members.iter().find(|other| other.client_address == Some(address))?;
+        Some(format!("is already that of {}; {advice}", other.name))
     }
 }
 
@@ -50,7 +39,7 @@ fn conflict(
 mod tests {
     use std::path::Path;
 
-    use crate::cluster::file::spec::Spec;
+    use crate::cluster::Cluster;
 
     #[test]
     fn a_bad_client_address_gets_one_sentence() {
@@ -70,7 +59,7 @@ mod tests {
                  {{ name = 'n2', address = '192.0.2.2', client_address = '{value}' }},\n\
                  {{ name = 'n3', address = '192.0.2.3' }}]\n"
             );
-            let message = Spec::parse(&text, Path::new("/lab"), None).unwrap_err().to_string();
+            let message = Cluster::parse(&text, Path::new("/lab"), None).unwrap_err().to_string();
             assert!(message.starts_with("line 6: ") && message.ends_with(&expected), "{message}");
         }
     }

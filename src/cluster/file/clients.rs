@@ -6,29 +6,24 @@ use super::{
     error::{FileError, Problem, error_at},
     table::{Located, Table},
 };
-use crate::cluster::{application::Application, extra_name::ExtraName};
+use crate::cluster::{Purpose, application::Application, extra_name::ExtraName};
 
-/// The value of `used_for` that names no application.
-pub(super) const LAB: &str = "lab";
-
-pub(super) fn is_lab(root: &Table<'_>) -> Result<bool, FileError> {
-    Ok(root.text("used_for")?.is_some_and(|text| text.value.eq_ignore_ascii_case(LAB)))
-}
-
-pub(super) fn used_for(root: &Table<'_>) -> Result<Option<Application>, FileError> {
-    if is_lab(root)? {
-        return Ok(None);
+pub(super) fn purpose(root: &Table<'_>) -> Result<Purpose, FileError> {
+    let Some(Located { value: text, line }) = root.text("used_for")? else {
+        return Ok(Purpose::Other);
+    };
+    let lab = Purpose::Lab.id();
+    if text.eq_ignore_ascii_case(lab) {
+        return Ok(Purpose::Lab);
     }
-
-    let Some(Located { value: text, line }) = root.text("used_for")? else { return Ok(None) };
     if let Ok(application) = text.parse::<Application>()
         && application.keeps_data()
     {
-        return Ok(Some(application));
+        return Ok(Purpose::Application(application));
     }
 
     let ids = Application::with_data().map(Application::id).join(", ");
-    let why = format!("is unknown; use one of {ids}, {LAB}, or delete the line");
+    let why = format!("is unknown; use one of {ids}, {lab}, or delete the line");
     Err(error_at(line, Problem::Word { what: "the application", text, why }))
 }
 

@@ -341,7 +341,7 @@ mod tests {
     use std::path::Path;
 
     use super::*;
-    use crate::cluster::file::read_all;
+    use crate::cluster::Cluster;
 
     const SAMPLE: &str = include_str!("../../../tests/fixtures/cluster.toml");
     const HEAD: &str = "version = 1\nname = \"a\"\ntoken = \"t\"\n\
@@ -356,7 +356,7 @@ mod tests {
 
     fn edited(text: &str, edit: Edit<'_>) -> String {
         let edited = edit.apply(text).unwrap();
-        read_all(&edited, Path::new("/lab"), None).expect(&edited);
+        Cluster::parse(&edited, Path::new("/lab"), None).expect(&edited);
         edited
     }
 
@@ -456,7 +456,7 @@ mod tests {
             let text = format!("{HEAD}{etcd}{}", member(1));
             let text = edited(&text, Edit::Release { version: "3.6.17", source: "new" });
             let text = edited(&text, Edit::Setting { flag: "max-wals", value: "7" });
-            let (_, read) = read_all(&text, Path::new("/lab"), None).unwrap();
+            let read = Cluster::parse(&text, Path::new("/lab"), None).unwrap().etcd;
             assert_eq!(read.version.unwrap().to_string(), "3.6.17", "{text}");
             assert_eq!(read.settings["max-wals"], "7", "{text}");
             assert_eq!(written_source(&text).as_deref(), Some("new"));

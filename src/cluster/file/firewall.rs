@@ -32,14 +32,14 @@ fn networks(
 mod tests {
     use std::path::Path;
 
-    use crate::cluster::file::Spec;
+    use crate::cluster::Cluster;
 
     fn clients(lines: &str) -> Result<Option<Vec<String>>, String> {
-        let parse = |text: &str| Spec::parse(text, Path::new("/lab"), None);
+        let parse = |text: &str| Cluster::parse(text, Path::new("/lab"), None);
         let text = format!("{}\n{lines}\n", include_str!("../../../assets/cluster.toml"));
-        let spec = parse(&text).map_err(|error| error.to_string())?;
-        assert_eq!(parse(&spec.to_toml()).as_ref(), Ok(&spec));
-        Ok(spec.firewall.map(|policy| policy.clients.iter().map(ToString::to_string).collect()))
+        let cluster = parse(&text).map_err(|error| error.to_string())?;
+        assert_eq!(parse(&cluster.to_toml()).as_ref(), Ok(&cluster));
+        Ok(cluster.firewall.map(|policy| policy.clients.iter().map(ToString::to_string).collect()))
     }
 
     #[test]

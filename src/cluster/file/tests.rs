@@ -5,23 +5,28 @@ use std::path::Path;
 use proptest::prelude::*;
 
 use super::*;
-use crate::cluster::{Address, EtcdVersion, etcd::Source};
+use crate::cluster::{
+    Address, EtcdVersion, Purpose, application::Application, backup::Backups, etcd::Source,
+};
 
-/// The cluster in the sample file, at the lab's addresses, whose IDs the lab prints.
+/// The lab's cluster: the sample's members at the addresses whose IDs the lab prints, and the
+/// handout's settings.
 pub(crate) fn lab() -> Cluster {
-    read(&SAMPLE.replace("192.0.2.", "141.22.30."), Path::new("/lab"), None).unwrap().cluster
+    let text = SAMPLE.replace("192.0.2.", "141.22.30.");
+    let cluster = Cluster::parse(&text, Path::new("/lab"), None).unwrap();
+    Cluster { etcd: Arc::default(), backup: Backups::default(), ..cluster }
 }
 
 const SAMPLE: &str = include_str!("../../../tests/fixtures/cluster.toml");
 
 fn error_message(text: &str) -> String {
-    read(text, Path::new("/lab"), Some(Path::new("/home/kim"))).unwrap_err().to_string()
+    Cluster::parse(text, Path::new("/lab"), Some(Path::new("/home/kim"))).unwrap_err().to_string()
 }
 
 #[test]
 fn the_sample_is_the_lab() {
-    let Read { cluster, warnings } = read(SAMPLE, Path::new("/lab"), None).unwrap();
-    assert_eq!(warnings, Vec::<String>::new());
+    let cluster = Cluster::parse(SAMPLE, Path::new("/lab"), None).unwrap();
+    assert_eq!(cluster.warnings(), Vec::<String>::new());
     assert_eq!(cluster.token.as_str(), "etcd-cluster-0");
     assert_eq!(cluster.tls.cert, Path::new("/lab/kubernetes.pem"));
     let members: Vec<_> =
@@ -210,16 +215,16 @@ fn a_size_that_gains_nothing_is_warned_about() {
             .map(|n| format!("[[members]]\nname = \"n{n}\"\naddress = \"10.0.0.{n}\"\n"))
             .collect();
         let members = members.concat();
-        let read = read(&format!("{head}{members}"), Path::new("/"), None).unwrap();
-        assert_eq!(read.warnings, want, "{size}");
+        let cluster = Cluster::parse(&format!("{head}{members}"), Path::new("/"), None).unwrap();
+        assert_eq!(cluster.warnings(), want, "{size}");
     }
 }
 
 #[test]
 fn paths_start_at_the_file_or_at_home() {
     let text = SAMPLE.replacen("# identity", "identity", 1).replacen("\"ca.pem\"", "\"/x/ca\"", 1);
-    let at = |home| read(&text, Path::new("/lab"), home);
-    let cluster = at(Some(Path::new("/home/kim"))).unwrap().cluster;
+    let at = |home| Cluster::parse(&text, Path::new("/lab"), home);
+    let cluster = at(Some(Path::new("/home/kim"))).unwrap();
     assert_eq!(cluster.login.identity.unwrap(), Path::new("/home/kim/.ssh/id_ed25519"));
     assert_eq!(cluster.tls.ca, Path::new("/x/ca"));
     assert_eq!(
@@ -232,7 +237,7 @@ fn paths_start_at_the_file_or_at_home() {
 #[test]
 fn windows_line_ends_and_a_byte_order_mark_are_read() {
     let text = format!("\u{feff}{}", SAMPLE.replace('\n', "\r\n"));
-    let cluster = |text| read(text, Path::new("/lab"), None).unwrap().cluster;
+    let cluster = |text| Cluster::parse(text, Path::new("/lab"), None).unwrap();
     assert_eq!(cluster(&text), cluster(SAMPLE));
 }
 
@@ -280,15 +285,39 @@ fn errors_from_copying_and_pasting_name_their_cause() {
 
 #[test]
 fn unusual_hosts_users_and_loopback_clusters_are_accepted() {
-    let open = |text: String| read(&text, Path::new("/lab"), None).unwrap();
+    let open = |text: String| Cluster::parse(&text, Path::new("/lab"), None).unwrap();
     for (host, warnings) in [("fd00::22", 0), ("::ffff:192.0.2.1", 0), ("lab:n5", 0), ("n5:22", 1)]
     {
-        assert_eq!(open(format!("{SAMPLE}ssh_host = \"{host}\"")).warnings.len(), warnings);
+        assert_eq!(open(format!("{SAMPLE}ssh_host = \"{host}\"")).warnings().len(), warnings);
     }
-    assert_eq!(open(SAMPLE.replace("192.0.2.", "127.0.1.")).cluster.members.len(), 5);
-    let cluster = open(SAMPLE.replace("root", r"LAB\\jo")).cluster;
+    assert_eq!(open(SAMPLE.replace("192.0.2.", "127.0.1.")).members.len(), 5);
+    let cluster = open(SAMPLE.replace("root", r"LAB\\jo"));
     assert_eq!(cluster.login, Login::of(r"LAB\jo").unwrap());
-    assert_eq!(open(write(&cluster)).cluster, cluster);
+    assert_eq!(open(cluster.to_toml()), cluster);
+}
+
+#[test]
+fn a_file_with_every_table_is_written_without_loss() {
+    let parse = |text: &str, dir| Cluster::parse(text, Path::new(dir), None);
+    let text = "version = 1\nname = 'a'\ntoken = 't'\nssh = { user = 'ops', jump = 'gate' }\n\
+                tls = { ca = 'ca', cert = 'cert', key = 'key', client_ca = 'clients', \
+                extra_names = ['etcd.test', '::2'] }\nused_for = 'patroni'\ndisposable = true\n\
+                etcd = { version = '3.6.17', settings = { max-wals = 7 } }\n\
+                backup = { keep = 2 }\n\
+                members = [{ name = 'n1', address = '192.0.2.1', ssh_port = 2222, \
+                client_address = '2001:db8::1' }]\n";
+    let cluster = parse(text, "/lab").unwrap();
+    assert_eq!(cluster.etcd.client_ca.as_deref(), Some(Path::new("/lab/clients")));
+    assert_eq!(cluster.purpose, Purpose::Application(Application::Patroni));
+    assert_eq!(cluster.extra_names.len(), 2);
+    assert_eq!((cluster.jump.as_deref(), cluster.disposable), (Some("gate"), true));
+    assert_eq!(cluster.members[0].address_for_clients().to_string(), "2001:db8::1");
+    assert!(parse(&text.replace("'gate'", "'-oProxyCommand=x'"), "/lab").is_err());
+    assert_eq!(parse(&cluster.to_toml(), "/other"), Ok(cluster));
+
+    let lab = parse(&text.replace("patroni", "lab"), "/lab").unwrap();
+    assert_eq!(lab.purpose, Purpose::Lab);
+    assert_eq!(parse(&lab.to_toml(), "/other"), Ok(lab));
 }
 
 fn name() -> impl Strategy<Value = String> {
@@ -317,7 +346,7 @@ fn any_member(host: u8) -> impl Strategy<Value = Member> {
         move |(name, v6, login, ssh_host)| {
             let address = if v6 { format!("2001:db8::{host}") } else { format!("10.0.0.{host}") };
             let name = format!("n{host}-{name}").parse::<MemberName>().unwrap();
-            Member { name, address: address.parse::<Address>().unwrap(), login, ssh_host }
+            Member { login, ssh_host, ..Member::new(name, address.parse::<Address>().unwrap()) }
         },
     )
 }
@@ -333,23 +362,18 @@ proptest! {
         members in (1_u8..8).prop_flat_map(|n| (1..=n).map(any_member).collect::<Vec<_>>()),
     ) {
         let [ca, cert, key] = files.map(std::path::PathBuf::from);
-        let cluster = Cluster {
-            name: name.parse().unwrap(),
-            token: token.parse().unwrap(),
-            login,
-            tls: TlsPaths { ca, cert, key },
-            data_dir: data_dir.into(),
-            members,
-        };
-        let text = write(&cluster);
-        let again = read(&text, Path::new("/elsewhere"), None);
-        prop_assert_eq!(again.map(|read| read.cluster), Ok(cluster), "{}", text);
+        let (name, token) = (name.parse().unwrap(), token.parse().unwrap());
+        let required = Cluster::new(name, token, TlsPaths { ca, cert, key }, members);
+        let cluster = Cluster { login, data_dir: data_dir.into(), ..required };
+        let text = cluster.to_toml();
+        let again = Cluster::parse(&text, Path::new("/elsewhere"), None);
+        prop_assert_eq!(again, Ok(cluster), "{}", text);
     }
 
     #[test]
     fn no_text_makes_it_panic(text in "\\PC{0,80}", cut in 0..SAMPLE.len()) {
         let head = SAMPLE.get(..cut).unwrap_or(SAMPLE);
-        let _ = read(&format!("{head}{text}"), Path::new("/"), None);
+        let _ = Cluster::parse(&format!("{head}{text}"), Path::new("/"), None);
     }
 }
 
@@ -362,8 +386,8 @@ fn with_etcd(lines: &str) -> String {
 
 fn etcd(lines: &str) -> Result<Etcd, String> {
     let home = Some(Path::new("/home/kim"));
-    let read = read_all(&with_etcd(lines), Path::new("/lab"), home);
-    read.map(|(_, etcd)| etcd).map_err(|error| error.to_string())
+    let read = Cluster::parse(&with_etcd(lines), Path::new("/lab"), home);
+    read.map(|cluster| Etcd::clone(&cluster.etcd)).map_err(|error| error.to_string())
 }
 
 #[test]
@@ -391,9 +415,9 @@ fn a_release_its_source_and_its_settings_are_read_and_written_back() {
     found.client_ca = Some("/lab/clients \"of\" ours.pem".into());
     for source in [found.source.clone(), Source::Upstream, Source::Mirror("http://a/{arch}".into())]
     {
-        let etcd = Etcd { source, ..found.clone() };
-        let text = write_all(&lab(), &etcd);
-        assert_eq!(read_all(&text, Path::new("/other"), None).unwrap().1, etcd, "{text}");
+        let etcd = Arc::new(Etcd { source, ..found.clone() });
+        let text = Cluster { etcd: Arc::clone(&etcd), ..lab() }.to_toml();
+        assert_eq!(Cluster::parse(&text, Path::new("/other"), None).unwrap().etcd, etcd, "{text}");
     }
 }
 

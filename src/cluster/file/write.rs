@@ -4,78 +4,70 @@ use std::path::Path;
 
 use toml::Value;
 
-use super::{NO_SCHEDULE, Spec, VERSION};
+use super::{NO_SCHEDULE, VERSION};
 use crate::cluster::{
-    Address, Cluster, Etcd, Login, Member, TlsPaths, backup::BackupPolicy, etcd::Source,
+    Cluster, Etcd, Login, Member, Purpose, TlsPaths, backup::BackupPolicy, etcd::Source,
     extra_name::ExtraName, firewall::FirewallPolicy, url_login::SplitUrl,
 };
 
-/// Renders a commented `cluster.toml`. Paths are written unchanged, so absolute ones round-trip
-/// from any directory.
-#[must_use]
-pub fn write(cluster: &Cluster) -> String {
-    write_all(cluster, &Etcd::default())
-}
+impl Cluster {
+    /// Renders a commented `cluster.toml`. Paths are written unchanged, so absolute ones round-trip
+    /// from any directory.
+    #[must_use]
+    pub fn to_toml(&self) -> String {
+        // Without `..`, a new field does not compile until it is written too.
+        let Self {
+            name,
+            token,
+            purpose,
+            disposable,
+            login,
+            jump,
+            tls,
+            extra_names,
+            data_dir,
+            etcd,
+            backup,
+            firewall,
+            members,
+        } = self;
 
-/// Like [`write()`], but includes the etcd release and settings.
-#[must_use]
-pub fn write_all(cluster: &Cluster, etcd: &Etcd) -> String {
-    Spec::new(cluster.clone(), etcd.clone()).to_toml()
-}
+        let mut lines = vec![
+            "# An etcd cluster. `quorate plan` shows what would be done, and `quorate up` does it."
+                .to_owned(),
+            format!("version = {VERSION}"),
+            line("name", name.as_str()),
+            "# Must be different for each of your clusters; it is part of every ID.".to_owned(),
+            line("token", token.as_str()),
+        ];
+        if *purpose != Purpose::Other {
+            lines.push(line("used_for", purpose.id()));
+        }
+        if *disposable {
+            lines.push("disposable = true".to_owned());
+        }
 
-pub(super) fn write_spec(spec: &Spec) -> String {
-    // Without `..`, a new field does not compile until it is written too.
-    let Spec {
-        cluster,
-        etcd,
-        firewall,
-        used_for,
-        is_lab,
-        extra_names,
-        jump,
-        client_addresses,
-        disposable,
-    } = spec;
+        lines.extend(ssh_table(login, jump.as_deref()));
+        lines.extend(tls_table(tls, extra_names, etcd));
+        lines.extend([
+            String::new(),
+            "# Settings on the nodes.".to_owned(),
+            "[etcd]".to_owned(),
+            path("data_dir", data_dir),
+        ]);
+        lines.extend(release(etcd));
+        if let Some(policy) = backup.in_file() {
+            lines.extend(backup_table(policy, backup.after_file.as_deref()));
+        }
+        if self.declines_backups() {
+            lines.extend([String::new(), "[backup]".to_owned(), line("schedule", NO_SCHEDULE)]);
+        }
+        lines.extend(firewall.iter().flat_map(firewall_table));
+        lines.extend(members.iter().flat_map(member));
 
-    let mut lines = vec![
-        "# An etcd cluster. `quorate plan` shows what would be done, and `quorate up` does it."
-            .to_owned(),
-        format!("version = {VERSION}"),
-        line("name", cluster.name.as_str()),
-        "# Must be different for each of your clusters; it is part of every ID.".to_owned(),
-        line("token", cluster.token.as_str()),
-    ];
-    if *is_lab {
-        lines.push(line("used_for", super::clients::LAB));
-    } else if let Some(application) = used_for {
-        lines.push(line("used_for", application.id()));
+        lines.push(String::new());
+        lines.join("\n")
     }
-    if *disposable {
-        lines.push("disposable = true".to_owned());
-    }
-
-    lines.extend(ssh_table(&cluster.login, jump.as_deref()));
-    lines.extend(tls_table(&cluster.tls, extra_names, etcd));
-    lines.extend([
-        String::new(),
-        "# Settings on the nodes.".to_owned(),
-        "[etcd]".to_owned(),
-        path("data_dir", &cluster.data_dir),
-    ]);
-    lines.extend(release(etcd));
-    if let Some(policy) = etcd.backup_in_file() {
-        lines.extend(backup(policy, etcd.after_file.as_deref()));
-    }
-    if etcd.declines_backups() {
-        lines.extend([String::new(), "[backup]".to_owned(), line("schedule", NO_SCHEDULE)]);
-    }
-    lines.extend(firewall.iter().flat_map(firewall_table));
-    for entry in &cluster.members {
-        lines.extend(member(entry, client_addresses.get(&entry.name).copied()));
-    }
-
-    lines.push(String::new());
-    lines.join("\n")
 }
 
 fn ssh_table(default_login: &Login, jump: Option<&str>) -> Vec<String> {
@@ -142,7 +134,7 @@ fn release(etcd: &Etcd) -> Vec<String> {
     lines
 }
 
-fn backup(policy: &BackupPolicy, after_file: Option<&Path>) -> Vec<String> {
+fn backup_table(policy: &BackupPolicy, after_file: Option<&Path>) -> Vec<String> {
     let mut lines = vec![
         String::new(),
         "# Each node saves snapshots on its own disk. A command in `after` can copy them elsewhere.".to_owned(),
@@ -175,16 +167,17 @@ fn firewall_table(policy: &FirewallPolicy) -> Vec<String> {
     lines
 }
 
-fn member(member: &Member, client_address: Option<Address>) -> Vec<String> {
+fn member(member: &Member) -> Vec<String> {
+    let Member { name, address, client_address, login: own_login, ssh_host } = member;
     let mut lines = vec![
         String::new(),
         "[[members]]".to_owned(),
-        line("name", member.name.as_str()),
-        line("address", &member.address.to_string()),
+        line("name", name.as_str()),
+        line("address", &address.to_string()),
     ];
     lines.extend(client_address.map(|address| line("client_address", &address.to_string())));
-    lines.extend(member.ssh_host.iter().map(|host| line("ssh_host", host)));
-    lines.extend(login(&member.login, "ssh_"));
+    lines.extend(ssh_host.iter().map(|host| line("ssh_host", host)));
+    lines.extend(login(own_login, "ssh_"));
     lines
 }
 

@@ -3,11 +3,8 @@
 use std::net::IpAddr;
 
 use crate::{
-    cluster::firewall::Network,
-    logic::{
-        findings::{Diagnosis, Key, found, values},
-        spec::Spec,
-    },
+    cluster::{Cluster, firewall::Network},
+    logic::findings::{Diagnosis, Key, found, values},
 };
 
 /// Addresses that share this many leading bits count as neighbors. The real prefix is known only on
@@ -21,15 +18,15 @@ const SUBNET_BITS_V6: u32 = 64;
 /// A machine on both networks connects to each from its address there. So a rule for its address
 /// on the peer network no longer admits it. Clients elsewhere come through a router, and keep their
 /// addresses.
-pub fn finding(spec: &Spec) -> Option<Diagnosis> {
-    let clients = &spec.firewall.as_ref()?.clients;
+pub fn finding(cluster: &Cluster) -> Option<Diagnosis> {
+    let clients = &cluster.firewall.as_ref()?.clients;
     if clients.is_empty() {
         return None;
     }
 
-    let mut members = spec.cluster.members.iter();
+    let mut members = cluster.members.iter();
     let address = members.find_map(|member| {
-        let client_address = spec.client_addresses.get(&member.name)?;
+        let client_address = member.client_address?;
         let is_left_behind = |client: &Network| {
             is_only_on_peer_network(*client, member.address.ip(), client_address.ip())
         };
@@ -80,8 +77,8 @@ mod tests {
                  firewall = {{ clients = [{clients}] }}\n\
                  members = [{{ name = 'n1', address = '10.0.0.1', client_address = '10.0.7.1' }}]\n"
             );
-            let spec = Spec::parse(&text, "/lab".as_ref(), None).unwrap();
-            assert_eq!(finding(&spec).is_some(), is_closed, "{clients}");
+            let cluster = Cluster::parse(&text, "/lab".as_ref(), None).unwrap();
+            assert_eq!(finding(&cluster).is_some(), is_closed, "{clients}");
         }
     }
 }

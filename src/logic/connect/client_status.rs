@@ -122,7 +122,7 @@ impl ClientStatus {
     }
 
     #[cfg(test)]
-    pub(crate) fn up_to_date(kind: crate::logic::spec::Application) -> Self {
+    pub(crate) fn up_to_date(kind: crate::cluster::application::Application) -> Self {
         Self {
             client: Client { kind, name: None },
             problem: None,
@@ -222,7 +222,7 @@ impl ClientStatus {
 #[cfg(test)]
 mod tests {
     use super::{Problem::*, *};
-    use crate::logic::{connect::ClientAccess, spec::Application};
+    use crate::{cluster::application::Application, logic::connect::ClientAccess};
 
     fn set(words: &str) -> BTreeSet<String> {
         words.split_whitespace().map(str::to_owned).collect()

@@ -2,12 +2,10 @@
 //!
 //! Other modules ask for a property of the `Profile`, and never for a particular application.
 
-use crate::{
-    cluster::{
-        EtcdVersion,
-        releases::{Feature, OLDEST_FOR_APISIX},
-    },
-    logic::spec::Application,
+use crate::cluster::{
+    EtcdVersion,
+    application::Application,
+    releases::{Feature, OLDEST_FOR_APISIX},
 };
 
 /// How an application differs from the others. There is no default, so that a new application has

@@ -215,7 +215,7 @@ mod tests {
     use yaml_rust2::{Yaml, YamlLoader};
 
     use super::*;
-    use crate::logic::{script::node_shell, spec::Application};
+    use crate::{cluster::application::Application, logic::script::node_shell};
 
     const HOSTS: [&str; 2] = ["192.0.2.1:2379", "[2001:db8::2]:2379"];
     const URLS: &str = "https://192.0.2.1:2379,https://[2001:db8::2]:2379";

@@ -199,7 +199,7 @@ fn changed_settings(
 /// Whether a changed setting goes unlisted, because it follows from another change.
 fn is_implied_setting(key: &str, member: &Member, facts: &Facts, inputs: &NodeInputs) -> bool {
     if key == client_address::ADVERTISE
-        && (inputs.client_address.is_some() || client_address::on_node(facts).is_some())
+        && (member.client_address.is_some() || client_address::on_node(facts).is_some())
     {
         return false;
     }
@@ -220,7 +220,7 @@ fn is_implied_setting(key: &str, member: &Member, facts: &Facts, inputs: &NodeIn
 }
 
 fn backups(node: &MemberName, facts: &Facts, inputs: &NodeInputs) -> Vec<Difference> {
-    let wanted = inputs.etcd.backup.as_ref().map(|policy| {
+    let wanted = inputs.backup.policy.as_ref().map(|policy| {
         let BackupPolicy { schedule, keep, keeps_week, dir, after } = policy.clone();
         InstalledSchedule { schedule, keep, keeps_week, dir, after, prunable: 0 }
     });

@@ -13,7 +13,7 @@ use std::{
 use super::Inputs;
 use crate::{
     cluster::{
-        Cluster, Digest, MemberName,
+        Cluster, Digest, Member, MemberName,
         backup::{AfterCommand, BackupPolicy},
         firewall::FirewallPolicy,
     },
@@ -30,20 +30,40 @@ const MAX_REPLACED_VALUES: usize = 250;
 impl FileVersion {
     /// Hashes the configuration that is deployed to the nodes. Comments, local paths and logins may
     /// differ between copies.
-    pub fn digest(
-        cluster: &Cluster,
-        firewall: Option<&FirewallPolicy>,
-        materials: &BTreeMap<MemberName, NodeFiles>,
-    ) -> Digest {
+    pub fn digest(cluster: &Cluster, materials: &BTreeMap<MemberName, NodeFiles>) -> Digest {
+        // Without `..`, a new field does not compile until it is hashed, or left out here. A key
+        // that is not set has to add no line, or every existing folder would look edited.
+        let Cluster {
+            backup,
+            firewall,
+            // These are hashed for each member, or as part of its certificate.
+            members: _,
+            etcd: _,
+            extra_names: _,
+            // These are not hashed.
+            name: _,
+            token: _,
+            purpose: _,
+            disposable: _,
+            login: _,
+            jump: _,
+            tls: _,
+            data_dir: _,
+        } = cluster;
+
         let mut lines = Vec::new();
         for (name, files) in materials {
-            // Without `..`, a new field does not compile until it is hashed, or left out here. A key
-            // that is not set has to add no line, or every existing folder would look edited.
+            if let Some(Member { address, client_address, name, login: _, ssh_host: _ }) =
+                cluster.member(name)
+            {
+                lines.push(format!("{name} {address}"));
+                lines.extend(client_address.map(|address| format!("clients {address}")));
+            }
+
             let NodeFiles {
                 ca,
                 cert,
                 etcd,
-                client_address,
                 client,
                 root_user,
                 key: _,
@@ -51,16 +71,14 @@ impl FileVersion {
                 archives: _,
                 folder_keys: _,
             } = files;
-            lines.extend(cluster.member(name).map(|member| format!("{name} {}", member.address)));
-            lines.extend(client_address.map(|address| format!("clients {address}")));
             lines.extend([ca.clone(), cert.clone()]);
             lines.extend(client.iter().flat_map(|c| [c.ca.clone(), c.cert.clone()]));
             lines.extend(root_user.iter().map(|root_user| root_user.cert.clone()));
             lines.extend(etcd.version.map(|version| version.to_string()));
             lines.extend(etcd.variables_in_file().map(|(key, value)| format!("{key}={value}")));
-            lines.extend(etcd.declines_backups().then(|| "backup none".to_owned()));
+            lines.extend(cluster.declines_backups().then(|| "backup none".to_owned()));
             if let Some(BackupPolicy { schedule, keep, dir, after, keeps_week: _ }) =
-                etcd.backup_in_file()
+                backup.in_file()
             {
                 lines.push(format!("backup {schedule} {keep} {dir}"));
                 lines.extend(after.iter().map(|command| command.reveal().to_owned()));
@@ -251,7 +269,7 @@ pub(super) fn after_file_of<'a>(
     surveys: &'a BTreeMap<MemberName, SurveyedNode>,
 ) -> Option<&'a Path> {
     let is_after = matches!(&difference.subject, Subject::BackupSetting { key } if key == "after");
-    surveys.values().next()?.inputs.etcd.after_file.as_deref().filter(|_| is_after)
+    surveys.values().next()?.inputs.backup.after_file.as_deref().filter(|_| is_after)
 }
 
 fn newest(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Option<&FileVersion> {
@@ -284,7 +302,6 @@ pub(super) fn is_older(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::logic::spec::Spec;
 
     const MEMBERS: &str = "[[members]]\nname = 'n1'\naddress = '192.0.2.1'\n\
                            [[members]]\nname = 'n2'\naddress = '192.0.2.2'\n";
@@ -294,13 +311,12 @@ mod tests {
             "version = 1\nname = 'a'\ntoken = 't'\ntls.ca = 'ca'\ntls.cert = 'cert'\n\
              tls.key = 'key'\n{lines}\n{MEMBERS}{last_member}"
         );
-        let spec = Spec::parse(&text, Path::new("/lab"), None).unwrap();
-        let files = spec
-            .cluster
+        let cluster = Cluster::parse(&text, Path::new("/lab"), None).unwrap();
+        let files = cluster
             .members
             .iter()
-            .map(|member| (member.name.clone(), NodeFiles::for_member(&spec, &member.name)));
-        FileVersion::digest(&spec.cluster, spec.firewall.as_ref(), &files.collect()).to_string()
+            .map(|member| (member.name.clone(), NodeFiles::for_member(&cluster, member)));
+        FileVersion::digest(&cluster, &files.collect()).to_string()
     }
 
     /// The nodes and `cluster.lock` store the digest, so another one makes a folder look edited.

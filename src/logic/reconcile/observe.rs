@@ -726,7 +726,7 @@ fn needs_housekeeping(facts: &Facts, inputs: &NodeInputs) -> bool {
     // A node without data is not probed, so its timer is assumed to need an update after it has
     // joined.
     if !facts.queries.drift.is_found() {
-        return inputs.etcd.backup.is_some() || facts.backup_timer.is_some();
+        return inputs.backup.policy.is_some() || facts.backup_timer.is_some();
     }
     drifted_tasks(facts).any(is_housekeeping)
 }

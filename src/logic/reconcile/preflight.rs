@@ -49,9 +49,9 @@ pub fn unmanageable<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Dia
 /// Reports that scheduled backups cannot authenticate. That blocks only a run which would install
 /// a schedule from the file.
 fn backup_login(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    node.files.etcd.backup.as_ref()?;
+    node.cluster.backup.policy.as_ref()?;
     let login = missing_backup_login(node.facts, node.files)?;
-    if node.inputs.etcd.backup.is_none() {
+    if node.inputs.backup.policy.is_none() {
         return Some(match login {
             BackupLogin::Certificate => found(Key::BACKUPS_POSTPONED, None, values!()),
             BackupLogin::Password => found(Key::BACKUPS_POSTPONED_PASSWORD, None, values!()),

@@ -59,7 +59,6 @@ fn world_of(members: usize, change: impl FnOnce(&mut World)) -> World {
         surveys,
         request: Request::default(),
         known: None,
-        firewall: None,
     };
     change(&mut world);
     world
@@ -109,7 +108,6 @@ struct World {
     surveys: BTreeMap<MemberName, SurveyedNode>,
     request: Request,
     known: Option<KnownCluster>,
-    firewall: Option<FirewallPolicy>,
 }
 
 impl World {
@@ -228,7 +226,6 @@ impl World {
         let Self { cluster, request, known, .. } = self;
         Inputs {
             cluster,
-            firewall: self.firewall.as_ref(),
             applications: &[],
             request,
             known: known.as_ref(),

@@ -664,7 +664,7 @@ fn paths_moved_aside(node: &NodeContext<'_>) -> Vec<String> {
 
 /// The member's client URL, if a `client_address` is set or was removed.
 fn changed_client_url(node: &NodeContext<'_>) -> Option<String> {
-    match node.inputs.client_address {
+    match node.member.client_address {
         Some(address) => Some(address.client_url()),
         None if client_address::on_node(node.facts).is_some() => {
             Some(node.member.address.client_url())

@@ -88,7 +88,7 @@ fn login_to_write(node: &NodeContext<'_>) -> Option<String> {
 
 /// Comment lines that ask for the command in `after`, if there is one.
 fn after_to_write(node: &NodeContext<'_>) -> Option<String> {
-    node.files.etcd.backup.as_ref()?.after.as_ref().map(|_| {
+    node.cluster.backup.after().map(|_| {
         format!(
             "#\n# On every machine, write the command in the cluster file's `after` to\n\
              # {BACKUP_AFTER}, with mode 0600.\n"

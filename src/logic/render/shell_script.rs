@@ -15,7 +15,7 @@ use itertools::Itertools;
 
 use super::{plan_text::Basis, secret_settings};
 use crate::{
-    cluster::{Cluster, Identity, Member, MemberName, url_login::LOGIN_FILE},
+    cluster::{Cluster, Identity, Member, MemberName, backup::Backups, url_login::LOGIN_FILE},
     event::Step,
     logic::{
         script::{
@@ -59,7 +59,7 @@ pub fn as_sh(
     Script::builder()
         .include(preamble(cluster, jump, basis, &names))
         .include(login_function(file, &nodes).unwrap_or_default())
-        .include(after_function(file, &nodes).unwrap_or_default())
+        .include(after_function(file, &cluster.backup).unwrap_or_default())
         .include(secrets_function(file, &nodes).unwrap_or_default())
         .include(step_functions(cluster, &nodes))
         .var("first", first.join(" "))
@@ -82,12 +82,11 @@ fn login_function(file: &Path, nodes: &[NodeContext<'_>]) -> Option<ScriptBuilde
 }
 
 /// Defines the shell function `after_command`, if the schedule has such a command.
-fn after_function(file: &Path, nodes: &[NodeContext<'_>]) -> Option<ScriptBuilder> {
-    let etcd = &nodes.first()?.files.etcd;
-    let command = etcd.backup.as_ref()?.after.as_ref()?;
+fn after_function(file: &Path, backup: &Backups) -> Option<ScriptBuilder> {
+    let command = backup.after()?;
     let variables = Script::builder()
-        .var("after_source", etcd.after_file.as_deref().unwrap_or(file).display())
-        .flag("is_after_file", etcd.after_file.is_some())
+        .var("after_source", backup.after_file.as_deref().unwrap_or(file).display())
+        .flag("is_after_file", backup.after_file.is_some())
         .var("after_sha256", command.digest());
     Some(variables.include(include_str!("shell_script/after_command.sh")))
 }

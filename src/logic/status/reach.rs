@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Health, MemberStatus, NoAnswer, NoAnswerKind, Status};
 use crate::{
-    cluster::{Cluster, firewall::FirewallPolicy, quorum},
+    cluster::{Cluster, quorum},
     event::words::list,
 };
 
@@ -31,12 +31,10 @@ pub enum Reach {
 
 impl Reach {
     /// The way to a member whose firewall blocks connections from `source`.
-    pub fn through_firewall(
-        cluster: &Cluster,
-        policy: Option<&FirewallPolicy>,
-        source: Option<IpAddr>,
-    ) -> Self {
-        let (Some(policy), Some(source)) = (policy, source) else { return Self::Firewalled };
+    pub fn through_firewall(cluster: &Cluster, source: Option<IpAddr>) -> Self {
+        let (Some(policy), Some(source)) = (&cluster.firewall, source) else {
+            return Self::Firewalled;
+        };
         let is_admitted = policy.clients.iter().any(|client| client.contains(source))
             || cluster.members.iter().any(|member| member.address.ip() == source);
         if is_admitted { Self::Firewalled } else { Self::Excluded }

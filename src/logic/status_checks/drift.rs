@@ -35,13 +35,13 @@ pub(super) struct Drift<'a> {
 
 impl<'a> Drift<'a> {
     pub(super) fn new(observed: &'a Observed<'a>, records: &'a Records<'a>) -> Self {
-        let Observed { spec, polled, folder, served, .. } = observed;
+        let Observed { cluster, polled, folder, served, .. } = observed;
         let differences = if observed.can_compare_with_folder() {
             installed::differences(observed)
         } else {
             Vec::new()
         };
-        let of_members = members::differences(&spec.cluster.members, &polled.members);
+        let of_members = members::differences(&cluster.members, &polled.members);
         let is_older = records.is_folder_older(&[differences.as_slice(), &of_members].concat());
 
         let mut all = Vec::new();
@@ -71,13 +71,7 @@ impl<'a> Drift<'a> {
             _ if seems_older => FolderAge::ProbablyOlder,
             _ => FolderAge::Current,
         };
-        Self {
-            observed,
-            records,
-            all,
-            member_changes: members::changes(&spec.cluster, polled),
-            age,
-        }
+        Self { observed, records, all, member_changes: members::changes(cluster, polled), age }
     }
 
     /// The differences that no newer folder explains.

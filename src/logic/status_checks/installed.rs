@@ -73,7 +73,7 @@ impl InstalledFiles {
         self.listed.is_some()
     }
 
-    fn differences(&self, wanted: &NodeFiles, data_dir: &Path) -> Vec<Difference> {
+    fn differences(&self, wanted: &NodeFiles, cluster: &Cluster) -> Vec<Difference> {
         let defaults = self.defaults.as_ref().unwrap_or(&wanted.etcd.defaults).clone();
         let etcd = &Etcd { defaults, ..Etcd::clone(&wanted.etcd) };
         let renamed = etcd.version.and_then(|version| etcd.renamed_for(version));
@@ -86,12 +86,12 @@ impl InstalledFiles {
         }
 
         if let Some(dir) = self.values.settings.get(DATA_DIR)
-            && Path::new(dir) != data_dir
+            && Path::new(dir) != cluster.data_dir
         {
-            all.push(difference(Subject::DataDir, Some(dir), Some(data_dir.display())));
+            all.push(difference(Subject::DataDir, Some(dir), Some(cluster.data_dir.display())));
         }
         // A missing timer has its own finding.
-        let schedule = etcd.backup.as_ref().map(|policy| &policy.schedule);
+        let schedule = cluster.backup.policy.as_ref().map(|policy| &policy.schedule);
         if self.values.schedule.is_some() && self.values.schedule.as_ref() != schedule {
             let subject = match schedule {
                 Some(_) => Subject::BackupSetting { key: "schedule".to_owned() },
@@ -138,17 +138,19 @@ impl InstalledFiles {
 /// Compares the members that have answered with the files that they should have. Each difference
 /// lists its nodes, even if all have it.
 pub(super) fn differences(observed: &Observed<'_>) -> Vec<Difference> {
-    let Observed { polled, node_files: wanted, status, reports, .. } = *observed;
+    let Observed { cluster, polled, node_files: wanted, status, reports, .. } = *observed;
     let mut all = Vec::new();
     for seen in status.answers() {
         let own = wanted.get(&seen.node);
-        // All but the client address is the same for a member that a newer folder has added.
+        // A member that a newer folder has added is compared with the files of the first one.
         let Some(files) = own.or_else(|| wanted.values().next()) else { continue };
 
         let mut on_node = Vec::from_iter(other_version(files, seen, status));
-        on_node.extend(own.and_then(|own| other_client_address(own, seen)));
+        on_node.extend(
+            cluster.member(&seen.node).and_then(|member| other_client_address(member, seen)),
+        );
         if let Some(report) = reports.get(&seen.node) {
-            on_node.extend(report.files.differences(files, &polled.data_dir));
+            on_node.extend(report.files.differences(files, polled));
             if let Some((member, own)) = polled.member(&seen.node).zip(own) {
                 on_node.extend(edited_generated_settings(polled, member, own, report));
             }
@@ -173,8 +175,7 @@ fn edited_generated_settings(
     let Some(record) = record else { return Vec::new() };
 
     let on_node = &installed.values.settings;
-    let inputs =
-        NodeInputs { etcd: Arc::clone(&files.etcd), ..NodeInputs::default() }.for_files(files);
+    let inputs = NodeInputs { etcd: Arc::clone(&files.etcd), ..NodeInputs::default() };
     let unplanned = env_file::unplanned_settings(cluster, member, &inputs, on_node).into_iter();
     let edited = unplanned.filter_map(|(key, planned)| {
         let value = on_node.get(key.as_ref());
@@ -193,7 +194,7 @@ fn other_version(wanted: &NodeFiles, seen: &MemberSeen, status: &Status) -> Opti
     is_uniform.then(|| difference(Subject::EtcdVersion, Some(seen.version), Some(version)))
 }
 
-fn other_client_address(wanted: &NodeFiles, seen: &MemberSeen) -> Option<Difference> {
+fn other_client_address(wanted: &Member, seen: &MemberSeen) -> Option<Difference> {
     let address = wanted.client_address?;
     let urls = &seen.knows.iter().find(|entry| entry.id == seen.id)?.client_urls;
     let first = urls.first()?;

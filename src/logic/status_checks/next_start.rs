@@ -73,7 +73,7 @@ impl NextStart {
 pub(super) fn findings(observed: &Observed<'_>, age: FolderAge) -> Vec<Diagnosis> {
     let can_run_up = age == FolderAge::Current;
     let is_in_file =
-        |key: &String| observed.spec.etcd.variables_in_file().any(|(wanted, _)| wanted == *key);
+        |key: &String| observed.cluster.etcd.variables_in_file().any(|(wanted, _)| wanted == *key);
 
     let mut traps: BTreeMap<_, Vec<&MemberName>> = BTreeMap::new();
     let mut refusals: BTreeMap<_, Vec<&MemberName>> = BTreeMap::new();

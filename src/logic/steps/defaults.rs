@@ -44,7 +44,7 @@ impl ClusterDefaults {
             None => Defaults::default(),
         };
 
-        let has_backups = |node: &SurveyedNode| node.inputs.etcd.backup.is_some();
+        let has_backups = |node: &SurveyedNode| node.inputs.backup.policy.is_some();
         Self {
             settings,
             postpones_backups: !is_new && !members.iter().any(|(_, node)| has_backups(node)),
@@ -72,7 +72,9 @@ impl ClusterDefaults {
 
 fn for_new_cluster(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Defaults {
     let first = surveys.values().next().map(|node| &node.inputs);
-    let Some(NodeInputs { etcd, certificates, .. }) = first else { return Defaults::default() };
+    let Some(NodeInputs { etcd, backup, certificates, .. }) = first else {
+        return Defaults::default();
+    };
     if etcd.baseline == Baseline::Handout {
         return Defaults::default();
     }
@@ -84,7 +86,7 @@ fn for_new_cluster(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Defaults {
         certificates,
         has_client_ca: etcd.client_ca.is_some(),
         free_bytes: free_kib.map(|kib| kib << 10),
-        backups: etcd.backup.as_ref().map_or(0, |policy| policy.keep),
+        backups: backup.policy.as_ref().map_or(0, |policy| policy.keep),
         flags_on_nodes: &nodes().flat_map(own_flags).collect(),
     })
 }
@@ -127,8 +129,8 @@ impl NodeInputs {
     /// Leaves the default backups out, unless the cluster has them already. Then their absence is no
     /// difference, and nothing installs them.
     pub fn postpone_default_backups(&mut self, facts: &Facts) {
-        if self.etcd.awaits_default_backups() && facts.backup_timer.is_none() {
-            self.etcd = Arc::new(Etcd { backup: None, ..Etcd::clone(&self.etcd) });
+        if self.backup.awaits_default() && facts.backup_timer.is_none() {
+            self.backup.policy = None;
         }
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::{
     cluster::{
-        Address, Cluster, ClusterId, Etcd, EtcdVersion, Identity, MemberId,
+        Cluster, ClusterId, Etcd, EtcdVersion, Identity, MemberId, backup::Backups,
         defaults::MemberCertificates,
     },
     logic::{
@@ -29,8 +29,8 @@ pub struct NodeInputs {
     /// this node's etcd expects.
     pub etcd: Arc<Etcd>,
     pub certificates: Arc<MemberCertificates>,
-    /// The member's `client_address` in the cluster file.
-    pub client_address: Option<Address>,
+    /// The cluster's backups, without a default policy that this run postpones.
+    pub backup: Backups,
     pub folder_keys: Arc<FolderKeys>,
     pub request: Arc<Request>,
     /// The user agreed to move conflicting data and files aside.
@@ -58,30 +58,6 @@ pub enum ExistingFiles {
 }
 
 impl NodeInputs {
-    /// Takes the member's own keys of the cluster file from its `files`.
-    #[must_use]
-    pub fn for_files(self, files: &NodeFiles) -> Self {
-        // Without `..`, a new field does not compile until it is passed on to the settings, or left out here.
-        let NodeFiles {
-            client_address,
-            folder_keys,
-            certificates,
-            ca: _,
-            cert: _,
-            key: _,
-            etcd: _,
-            archives: _,
-            client: _,
-            root_user: _,
-        } = files;
-        Self {
-            client_address: *client_address,
-            folder_keys: Arc::clone(folder_keys),
-            certificates: Arc::clone(certificates),
-            ..self
-        }
-    }
-
     /// Renames the settings that quorate chose to their spelling in `version`. A member that
     /// already runs that version with the old names gets a warning instead of a restart.
     pub(crate) fn follow_renames(&mut self, facts: &Facts, version: Option<EtcdVersion>) {
@@ -144,20 +120,25 @@ pub struct SurveyedNode {
 }
 
 impl SurveyedNode {
-    /// Pairs `facts` with the desired etcd version and settings. That version replaces apt's in
+    /// Pairs `facts` with the desired etcd and backups. The desired version replaces apt's in
     /// [`Facts::offered`].
-    pub fn new(mut facts: Facts, etcd: &Arc<Etcd>) -> Self {
+    pub fn new(mut facts: Facts, etcd: &Arc<Etcd>, backup: &Backups) -> Self {
         facts.offered = etcd.version.or(facts.offered);
-        let mut inputs = NodeInputs { etcd: Arc::clone(etcd), ..NodeInputs::default() };
+        let mut inputs =
+            NodeInputs { etcd: Arc::clone(etcd), backup: backup.clone(), ..NodeInputs::default() };
         inputs.use_defaults(facts.defaults.as_ref().unwrap_or(&etcd.defaults), &facts);
         inputs.follow_renames(&facts, facts.installed.or(etcd.version));
         Self { facts, inputs }
     }
 
-    /// See [`NodeInputs::for_files`].
+    /// Adds what the cluster's certificates and keys say.
     #[must_use]
     pub fn for_files(self, files: &NodeFiles) -> Self {
-        let mut inputs = self.inputs.for_files(files);
+        let mut inputs = NodeInputs {
+            folder_keys: Arc::clone(&files.folder_keys),
+            certificates: Arc::clone(&files.certificates),
+            ..self.inputs
+        };
         // The peer port has to accept the certificates in these files.
         inputs.use_defaults(&inputs.etcd.defaults.clone(), &self.facts);
         Self { inputs, ..self }

@@ -4,8 +4,8 @@ use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
 use super::private_keys::FolderKeys;
 use crate::{
-    cluster::{Address, Digest, Etcd, MemberName, defaults::MemberCertificates},
-    logic::{script::LocalFile, spec::Spec},
+    cluster::{Cluster, Digest, Etcd, Member, defaults::MemberCertificates},
+    logic::script::LocalFile,
 };
 
 /// The files to copy to a node. Certificates are public and embedded in the scripts. Keys are
@@ -22,8 +22,6 @@ pub struct NodeFiles {
     pub certificates: Arc<MemberCertificates>,
     /// The etcd version and this member's settings from the cluster file.
     pub etcd: Arc<Etcd>,
-    /// The member's `client_address` in the cluster file.
-    pub client_address: Option<Address>,
     /// The release archives to upload, by architecture (such as `amd64`). `None` if no folder was read.
     pub archives: Option<Arc<BTreeMap<String, LocalFile>>>,
     /// Present if clients have a separate CA.
@@ -52,26 +50,10 @@ pub struct ClientFiles {
 }
 
 impl NodeFiles {
-    /// A member's keys of the cluster file, with placeholders for its certificates.
-    pub fn for_member(spec: &Spec, name: &MemberName) -> Self {
-        // Without `..`, a new key does not compile until it is passed on to the nodes, or left out here.
-        let Spec {
-            cluster,
-            etcd,
-            client_addresses,
-            // These reach the nodes as firewall rules, and inside the certificates.
-            firewall: _,
-            extra_names: _,
-            // These stay on this computer.
-            used_for: _,
-            is_lab: _,
-            jump: _,
-            disposable: _,
-        } = spec;
-        let own = cluster.member(name).map(|member| Arc::new(etcd.for_member(member.address)));
-        let files =
-            Self::placeholder(cluster.tls.key_of(name), own.unwrap_or_else(|| Arc::clone(etcd)));
-        Self { client_address: client_addresses.get(name).copied(), ..files }
+    /// A member's settings, with placeholders for its certificates.
+    pub fn for_member(cluster: &Cluster, member: &Member) -> Self {
+        let etcd = Arc::new(cluster.etcd.for_member(member.address));
+        Self::placeholder(cluster.tls.key_of(&member.name), etcd)
     }
 
     /// Returns placeholders, for a `plan` that has no certificates to read yet.
@@ -89,7 +71,6 @@ impl NodeFiles {
             key,
             certificates: Arc::default(),
             etcd,
-            client_address: None,
             archives: None,
             client,
             root_user: None,

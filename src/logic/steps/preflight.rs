@@ -10,7 +10,7 @@ mod restrictions;
 use std::{collections::BTreeSet, path::Path};
 
 use super::{
-    ExistingFiles, NodeContext, NodeInputs, Role,
+    ExistingFiles, NodeContext, Role,
     configure::{client_address, env_file, etcdctl_profile},
     firewall,
     install::{apt_cache, tarball},
@@ -155,7 +155,7 @@ fn check_address(node: &NodeContext<'_>) -> Option<Diagnosis> {
 }
 
 fn check_client_address(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    let address = node.inputs.client_address?;
+    let address = node.member.client_address?;
     let actual = addresses_instead_of(node, address)?;
     let values = values!(address = address, actual = actual);
     Some(node_finding(node, Key::CLIENT_ADDRESS_NOT_THERE, values))
@@ -494,8 +494,8 @@ fn conflicting_files(node: &NodeContext<'_>) -> Vec<String> {
 /// `is_or_was_member`: the existing cluster knows the node as a current, removed or lost member.
 fn has_conflicting_settings(node: &NodeContext<'_>, is_or_was_member: bool) -> bool {
     let cluster = &node.facts.before_data_move(node.cluster);
-    let settings_differ = |member, inputs| env_file::differs(cluster, member, node.facts, inputs);
-    if !settings_differ(node.member, node.inputs) || env_file::lost_its_data(node) {
+    let settings_differ = |member| env_file::differs(cluster, member, node.facts, node.inputs);
+    if !settings_differ(node.member) || env_file::lost_its_data(node) {
         return false;
     }
     if !is_or_was_member {
@@ -506,11 +506,10 @@ fn has_conflicting_settings(node: &NodeContext<'_>, is_or_was_member: bool) -> b
     let previous = Member {
         address: env_file::address(node.facts).unwrap_or(node.member.address),
         name: env_file::name(node.facts).unwrap_or_else(|| node.member.name.clone()),
+        client_address: client_address::on_node(node.facts),
         ..node.member.clone()
     };
-    let previous_inputs =
-        NodeInputs { client_address: client_address::on_node(node.facts), ..node.inputs.clone() };
-    settings_differ(&previous, &previous_inputs)
+    settings_differ(&previous)
 }
 
 /// Summarizes the survey for display. A pinned upstream release counts as the offered version.

@@ -6,8 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     cluster::{
-        Address, ClusterId, Digest, Login, Member, MemberId, MemberName, Token,
-        backup::AfterCommand,
+        Address, ClusterId, Digest, Member, MemberId, MemberName, Token, backup::AfterCommand,
     },
     logic::script::{
         Script,
@@ -37,7 +36,7 @@ impl Departure {
 
     pub(crate) fn member(&self) -> Member {
         let Self { name, address, .. } = self.clone();
-        Member { name, address, login: Login::default(), ssh_host: None }
+        Member::new(name, address)
     }
 }
 

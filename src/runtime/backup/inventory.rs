@@ -34,13 +34,17 @@ pub fn list(nodes: &Nodes, dir: &Path) -> BackupStatus {
 /// Finds the last good backup. Logs in to the nodes only if the cluster file has a schedule.
 pub fn status(nodes: &Nodes, dir: &Path) -> BackupStatus {
     let local = local(&nodes.cluster.name, nodes.locked, dir, Scope::Latest);
-    if nodes.etcd.backup.is_some() { with_nodes(local, nodes, Scope::Latest) } else { local }
+    if nodes.cluster.backup.expected().is_some() {
+        with_nodes(local, nodes, Scope::Latest)
+    } else {
+        local
+    }
 }
 
 fn with_nodes(mut status: BackupStatus, nodes: &Nodes, scope: Scope) -> BackupStatus {
     let now = jiff::Timestamp::now().as_second();
     let results = nodes.each(|member, mut node| {
-        let files = node.run(&save::list(&nodes.cluster, &nodes.etcd, member, scope))?;
+        let files = node.run(&save::list(&nodes.cluster, member, scope))?;
         let timer = node.run(&schedule::read_state())?;
         nodes.connector.kept_nodes().keep(member, node);
         Ok((&member.name, files, timer))
@@ -51,13 +55,13 @@ fn with_nodes(mut status: BackupStatus, nodes: &Nodes, scope: Scope) -> BackupSt
             Ok((name, files, timer)) => {
                 let backups = BackupEntry::parse_list(name, &files);
                 let timer = TimerState::parse(&timer);
-                if nodes.etcd.backup.is_some() {
+                if nodes.cluster.backup.expected().is_some() {
                     status.schedules.push(NodeSchedule::new(name, timer.as_ref(), backups.first()));
                 }
 
                 let warning = match timer {
                     Some(timer) => timer.warning(name, now),
-                    None => nodes.etcd.backup.as_ref().map(|_| TimerState::missing(name)),
+                    None => nodes.cluster.backup.expected().map(|_| TimerState::missing(name)),
                 };
                 status.warnings.extend(warning.or_else(|| backups.first()?.damage_warning()));
                 status.backups.extend(backups);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::error::BackupError;
 use crate::{
     base::parallel::in_parallel,
-    cluster::{Cluster, ClusterId, Etcd, Member},
+    cluster::{Cluster, ClusterId, Member},
     logic::survey::Facts,
     runtime::{
         engine::{
@@ -20,7 +20,6 @@ use crate::{
 #[derive(Clone)]
 pub struct Nodes {
     pub cluster: Arc<Cluster>,
-    pub etcd: Arc<Etcd>,
     /// The ID in `cluster.lock`.
     pub locked: Option<ClusterId>,
     pub connector: Arc<dyn Connector>,
@@ -64,7 +63,7 @@ impl Nodes {
 
     pub(super) fn survey(&self, member: &Member, node: &mut Node) -> Result<Facts, BackupError> {
         let failed = |reason: String| BackupError::node(&member.name, &reason);
-        match observe::survey(node.host(), &self.cluster, member, &self.etcd) {
+        match observe::survey(node.host(), &self.cluster, member) {
             Ok(facts) => facts.map_err(|error| failed(format!("the survey {error}"))),
             Err(HostError::EtcdLogin(error)) => Err(BackupError::Login(error)),
             Err(error) => {

@@ -78,7 +78,7 @@ pub fn rehearse(
     match number("revision ") {
         // Expired leases can raise the revision.
         Some(revision) if revision >= expected => {
-            let lacks_v2_keys = V2Api::of(&facts, &nodes.etcd).is_on();
+            let lacks_v2_keys = V2Api::of(&facts, &nodes.cluster.etcd).is_on();
             Ok(Rehearsal { node: member.name.clone(), revision, keys, lacks_v2_keys, logins })
         }
         _ => Err(BackupError::node(
@@ -104,5 +104,5 @@ fn login_change(
             members.push(&*facts);
         }
     }
-    LoginChange::new(&members, snapshot.authentication.clone(), &nodes.etcd)
+    LoginChange::new(&members, snapshot.authentication.clone(), &nodes.cluster.etcd)
 }

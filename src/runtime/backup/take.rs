@@ -149,7 +149,7 @@ fn take_once(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup
         let running = facts.running();
         let Some(expected) = running.map(|etcd| etcd.db_bytes).or(facts.db_bytes) else { continue };
         let taken_unix = jiff::Timestamp::now().as_second();
-        let script = save::stream(&nodes.cluster, &nodes.etcd, &facts);
+        let script = save::stream(&nodes.cluster, &facts);
         let result = download(&mut node, &script, dir, expected, progress);
         // The survey tries a new login, and asks again if etcd rejects the password.
         if matches!(result, Err(BackupError::Denied(_)))
@@ -165,7 +165,7 @@ fn take_once(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup
             is_silent(&facts) && has_expired_root_user(&mut node, &facts, taken_unix);
         match result {
             Ok(file) => {
-                let source = Source::Member { facts: &facts, etcd: &nodes.etcd, agreement };
+                let source = Source::Member { facts: &facts, etcd: &nodes.cluster.etcd, agreement };
                 let backup = keep(file, &nodes.cluster.name, &member.name, taken_unix, source)?;
                 return Ok(Backup {
                     is_root_user_expired,
@@ -246,7 +246,7 @@ fn sources<'a>(
     for SurveyedLogin { node, facts, .. } in
         sources.iter_mut().filter(|login| login.facts.running().is_none())
     {
-        let script = save::read_revision(&nodes.cluster, &nodes.etcd, facts);
+        let script = save::read_revision(&nodes.cluster, facts);
         let name = node.name().clone();
         let output = node.follow(&script, &mut |line| report_wait(&name, line, progress));
         let output = output.and_then(|output| node.require_success(output));

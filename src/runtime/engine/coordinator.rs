@@ -44,14 +44,13 @@ use super::{
     worker::Worker,
 };
 use crate::{
-    cluster::MemberName,
+    cluster::{MemberName, application::Application},
     event::{Ended, Intent, RunEvent, Step},
     logic::{
         findings::{Diagnosis, FindingId, Findings, Tag},
         plan::{Change, ChangeKind, Reconciler},
         record::{Detail, Entry, Record, change::PlannedChange, guidance::Pause},
         run_view::RunView,
-        spec::Application,
         steps::verify::measurement::proves_data_equal,
         survey::Facts,
     },
@@ -192,14 +191,14 @@ impl Coordinator {
     /// The run's first event, with the operation that the user has requested.
     fn start_entry(&self) -> Entry {
         let config = &self.config;
-        let (spec, lab) = (config.vault.spec(), config.lab.as_ref());
+        let (cluster, lab) = (&config.cluster, config.lab.as_ref());
         let started = config.start_event(&format!("{}TEXT{}", frame::PROLOGUE, frame::EPILOGUE));
         let is_cluster_name = config.argument == config.cluster.name.as_str();
 
         let operation = Detail::Operation {
             kind: config.request.operation.kind(),
-            installs_release: spec.etcd.version.is_some(),
-            is_for_kubeadm: spec.used_for.is_some_and(Application::uses_kubeadm),
+            installs_release: cluster.etcd.version.is_some(),
+            is_for_kubeadm: cluster.purpose.application().is_some_and(Application::uses_kubeadm),
             student: lab.and_then(|lab| lab.student.clone()),
             course: lab.map(|lab| Box::new(lab.course.syllabus_on(config.policy.machines))),
             argument: if is_cluster_name { None } else { Some(config.argument.clone()) },

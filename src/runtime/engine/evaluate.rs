@@ -53,11 +53,7 @@ impl Overview {
         preflight::cross_node::forget_unreached_peers(&config.cluster, &mut surveys);
         lab::accept_own_files(config, &mut surveys);
         let known = config.known_cluster();
-        let digest = FileVersion::digest(
-            &config.cluster,
-            config.vault.spec().firewall.as_ref(),
-            config.vault.node_files(),
-        );
+        let digest = FileVersion::digest(&config.cluster, config.vault.node_files());
         let inputs = inputs(config, known.as_ref(), &digest);
 
         // A check can verify any cluster that serves with TLS, even one that is not adopted.
@@ -135,7 +131,6 @@ fn inputs<'a>(
 ) -> Inputs<'a> {
     Inputs {
         cluster: &config.cluster,
-        firewall: config.vault.spec().firewall.as_ref(),
         applications: config.vault.applications(),
         request: &config.request,
         known,
@@ -265,7 +260,7 @@ fn check_nodes(
     found.extend(root_user::finding(config, surveys));
     found.extend(steps::install::tarball::findings(cluster, files, surveys));
     found.extend(steps::check_across_nodes(cluster, surveys));
-    found.extend(client_network::finding(config.vault.spec()));
+    found.extend(client_network::finding(&config.cluster));
     found
 }
 
@@ -436,7 +431,7 @@ fn with_plan_text<T>(
     let materials = config.vault.node_files();
     let text = PlanText::new(&config.cluster, materials, &surveys, Basis::Surveyed)
         .for_cluster(&config.argument)
-        .used_for(config.vault.spec().used_for);
+        .used_for(config.cluster.purpose.application());
     read(&text.with_changes(materials, &surveys, &overview.assessment, overview.plan.clone()))
 }
 

@@ -49,9 +49,8 @@ pub fn survey(
     host: &mut dyn Host,
     cluster: &Cluster,
     member: &Member,
-    etcd: &Arc<Etcd>,
 ) -> Result<Result<Facts, ParseFactsError>, HostError> {
-    let (_, surveyed) = survey_after(None, host, cluster, member, etcd)?;
+    let (_, surveyed) = survey_after(None, host, cluster, member, &cluster.etcd)?;
     let mut facts = surveyed.map(|node| node.facts);
     if let Ok(facts) = &mut facts {
         facts.queries.running = discover::running_etcd(host, member, facts, None)?;
@@ -100,7 +99,7 @@ pub(super) fn survey_after(
     let output = answers.pop().map_or_default(|answer| answer.stdout);
     let surveyed = Facts::parse(&output, clock_received_ms).map(|mut facts| {
         facts.find_previous_data_dir(cluster);
-        SurveyedNode::new(facts, etcd)
+        SurveyedNode::new(facts, etcd, &cluster.backup)
     });
     Ok((answers.pop(), surveyed))
 }

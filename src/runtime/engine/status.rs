@@ -362,10 +362,10 @@ impl StatusReader {
 
     /// How to reach an entry of etcd's member list. `None` if `status` already covers it.
     fn member_outside_file(&self, listed: &KnownMember, status: &Status) -> Option<Member> {
-        let client_addresses = &self.vault.spec().client_addresses;
+        let has_client_addresses =
+            self.vault.cluster().members.iter().any(|member| member.client_address.is_some());
         // quorate's own requests never use a client address.
-        let urls =
-            if client_addresses.is_empty() { &listed.client_urls } else { &listed.peer_urls };
+        let urls = if has_client_addresses { &listed.peer_urls } else { &listed.client_urls };
         let address = urls.iter().find_map(|url| Address::in_url(url))?;
 
         // A member that advertises a client address has been asked at its main address.
@@ -375,7 +375,7 @@ impl StatusReader {
                 .iter()
                 .any(|polled| polled.address == member.address && polled.is_up());
             listed.peer_urls.contains(&member.address.peer_url())
-                && (client_addresses.contains_key(&member.name) || has_answered)
+                && (member.client_address.is_some() || has_answered)
         };
         let in_file = &self.cluster().members;
         if in_file.iter().any(|member| member.address == address || was_asked(member))
@@ -386,7 +386,7 @@ impl StatusReader {
 
         let first = in_file.first()?;
         let name = listed.name.parse().unwrap_or_else(|_| first.name.clone());
-        Some(Member { name, address, ssh_host: None, ..first.clone() })
+        Some(Member { login: first.login.clone(), ..Member::new(name, address) })
     }
 
     /// Each test of the write path adds a Raft entry, so the members take turns while all is well.

@@ -25,13 +25,14 @@ use self::{
     old_ca::OldCa,
 };
 use crate::{
-    cluster::{Cluster, ClusterId, Digest, Etcd, Member, MemberName, Secret, etcd::Source},
+    cluster::{
+        Cluster, ClusterId, Digest, Etcd, MemberName, Secret, etcd::Source, extra_name::ExtraName,
+    },
     event::observation::KnownMember,
     logic::{
         connect::client_status::ClientStatus,
         reconcile::folder_age::{FolderVersion, LastRun},
         script::{LocalFile, Script},
-        spec::{ExtraName, Spec},
         steps::{
             ClientFiles, NodeFiles, RootUserFiles, backup::schedule, private_keys::FolderKeys,
         },
@@ -43,7 +44,7 @@ use crate::{
 
 /// A cluster's file and its TLS files, read once.
 pub struct Vault {
-    spec: Spec,
+    cluster: Cluster,
     node_files: BTreeMap<MemberName, NodeFiles>,
     keys: BTreeMap<PathBuf, Secret>,
     key_gaps: KeyGaps,
@@ -108,21 +109,21 @@ impl Vault {
     ///
     /// # Errors
     /// If a file is unreadable or invalid.
-    pub fn open(spec: &Spec) -> Result<Self, VaultError> {
-        Self::open_with(spec, Listing::default(), KeyGaps::default(), &files::read_pem)?
+    pub fn open(cluster: &Cluster) -> Result<Self, VaultError> {
+        Self::open_with(cluster, Listing::default(), KeyGaps::default(), &files::read_pem)?
             .with_archives()
     }
 
     /// Like [`Self::open`], with the content of each certificate and key from `read`, and
     /// without the archives.
     pub(crate) fn open_with(
-        spec: &Spec,
+        cluster: &Cluster,
         listing: Listing,
         key_gaps: KeyGaps,
         read: &ReadFile<'_>,
     ) -> Result<Self, VaultError> {
         let mut vault = Self {
-            spec: spec.clone(),
+            cluster: cluster.clone(),
             node_files: BTreeMap::new(),
             keys: BTreeMap::new(),
             key_gaps,
@@ -135,16 +136,16 @@ impl Vault {
         };
 
         if vault.lacks_certificates() {
-            vault.add_placeholder_files(spec);
+            vault.add_placeholder_files(cluster);
         } else {
-            vault.read_node_files(spec, read)?;
+            vault.read_node_files(cluster, read)?;
         }
         Ok(vault)
     }
 
     /// Hashes the release's archives, if `etcd.source` is a folder.
     pub(crate) fn with_archives(mut self) -> Result<Self, VaultError> {
-        let etcd = &self.spec.etcd;
+        let etcd = &self.cluster.etcd;
         if let (Source::Folder(folder), Some(version)) = (&etcd.source, etcd.version) {
             let archives = Arc::new(archives::read(folder, version)?);
             for files in self.node_files.values_mut() {
@@ -163,16 +164,19 @@ impl Vault {
         self
     }
 
-    fn add_placeholder_files(&mut self, spec: &Spec) {
-        for Member { name, .. } in &spec.cluster.members {
-            self.node_files.insert(name.clone(), NodeFiles::for_member(spec, name));
+    fn add_placeholder_files(&mut self, cluster: &Cluster) {
+        for member in &cluster.members {
+            self.node_files.insert(member.name.clone(), NodeFiles::for_member(cluster, member));
         }
     }
 
-    fn read_node_files(&mut self, spec: &Spec, read: &ReadFile<'_>) -> Result<(), VaultError> {
-        let Spec { cluster, etcd, .. } = spec;
+    fn read_node_files(
+        &mut self,
+        cluster: &Cluster,
+        read: &ReadFile<'_>,
+    ) -> Result<(), VaultError> {
         let ca = read_pem_string(read, "tls.ca", &cluster.tls.ca)?;
-        let client = self.read_client_files(read, cluster, etcd)?;
+        let client = self.read_client_files(read, cluster)?;
         let root_user = self.read_root_user_files(read, cluster)?;
 
         for member in &cluster.members {
@@ -185,12 +189,12 @@ impl Vault {
                 key,
                 client: client.clone(),
                 root_user: root_user.clone(),
-                ..NodeFiles::for_member(spec, &member.name)
+                ..NodeFiles::for_member(cluster, member)
             };
             self.node_files.insert(member.name.clone(), node_files);
         }
 
-        let certificates = Arc::new(member_names::read(spec, &self.node_files));
+        let certificates = Arc::new(member_names::read(cluster, &self.node_files));
         for files in self.node_files.values_mut() {
             files.certificates = Arc::clone(&certificates);
         }
@@ -270,19 +274,18 @@ impl Vault {
 
     /// The folder's present files, and its last run.
     pub fn folder_version(&self) -> FolderVersion {
-        let Spec { cluster, firewall, .. } = &self.spec;
-        let digest = FileVersion::digest(cluster, firewall.as_ref(), &self.node_files);
+        let digest = FileVersion::digest(&self.cluster, &self.node_files);
         FolderVersion { digest, last_run: self.listing.last_run.clone() }
     }
 
     /// The whole cluster file.
-    pub fn spec(&self) -> &Spec {
-        &self.spec
+    pub fn cluster(&self) -> &Cluster {
+        &self.cluster
     }
 
     /// The cluster file's etcd settings.
     pub fn etcd(&self) -> &Arc<Etcd> {
-        &self.spec.etcd
+        &self.cluster.etcd
     }
 
     /// Reads the client files, if clients have a separate CA. Nodes use the operator's certificate.
@@ -290,9 +293,8 @@ impl Vault {
         &mut self,
         read: &ReadFile<'_>,
         cluster: &Cluster,
-        etcd: &Etcd,
     ) -> Result<Option<ClientFiles>, VaultError> {
-        let Some(ca) = &etcd.client_ca else { return Ok(None) };
+        let Some(ca) = &cluster.etcd.client_ca else { return Ok(None) };
         let [cert, key] = Client::Operator.pair(cluster);
         Ok(Some(ClientFiles {
             ca: read_pem_string(read, "tls.client_ca", ca)?,
@@ -351,7 +353,7 @@ impl Vault {
     /// The client addresses that their members' certificates lack, as `ADDRESS (MEMBER), …`.
     pub fn uncertified_client_addresses(&self) -> Option<String> {
         let mut missing = self.node_files.iter().filter_map(|(name, files)| {
-            let address = files.client_address?;
+            let address = self.cluster.member(name)?.client_address?;
             let wanted = [ExtraName::Ip(address.ip())];
             let is_missing = !extra_names::missing_in(files.cert.as_bytes(), &wanted).is_empty();
             is_missing.then(|| format!("{address} ({name})"))
@@ -448,7 +450,7 @@ impl Vault {
         }
 
         let peer_files = self.peer_files.lock().unwrap_or_else(PoisonError::into_inner);
-        let after = self.spec.etcd.backup.as_ref().and_then(|policy| policy.after.as_ref());
+        let after = self.cluster.backup.after();
         let after = after.map(|command| (schedule::after_file(command), command.encoded()));
         let content = script.inline_file.as_ref().and_then(|file| match &after {
             Some((after, command)) if after == file => Some(command),

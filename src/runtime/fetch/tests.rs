@@ -22,7 +22,7 @@ use super::{
     *,
 };
 use crate::{
-    cluster::{Cluster, file},
+    cluster::Cluster,
     logic::{script::node_shell, survey::pem_files::KeyMatch},
     pki::{Authority, Check, Subject, Verdict},
     runtime::{
@@ -166,7 +166,7 @@ impl Nodes {
 }
 
 fn lab() -> Cluster {
-    file::read(include_str!("../../../assets/cluster.toml"), "/lab".as_ref(), None).unwrap().cluster
+    Cluster::parse(include_str!("../../../assets/cluster.toml"), "/lab".as_ref(), None).unwrap()
 }
 
 fn request() -> SearchRequest {

@@ -134,7 +134,7 @@ mod tests {
     use std::fs;
 
     use super::*;
-    use crate::logic::{connect::ClientAccess, spec::Application};
+    use crate::{cluster::application::Application, logic::connect::ClientAccess};
 
     #[test]
     fn a_folder_beside_the_clusters_is_recorded_without_a_path_of_this_computer() {

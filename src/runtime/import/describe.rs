@@ -13,10 +13,9 @@ use super::{
 };
 use crate::{
     cluster::{
-        Address, Cluster, ClusterName, Etcd, EtcdVersion, Login, Member, MemberName, TlsPaths,
-        Token,
-        backup::AfterCommand,
-        etcd::{ADDRESS_PLACEHOLDER, Baseline},
+        Cluster, ClusterName, Etcd, EtcdVersion, Login, Member, MemberName, TlsPaths, Token,
+        backup::{AfterCommand, Backups},
+        etcd::ADDRESS_PLACEHOLDER,
         file::{self, flag_name},
         secret_setting,
     },
@@ -24,7 +23,6 @@ use crate::{
     logic::{
         reconcile,
         script::layout::{ROOT_USER_CERT, ROOT_USER_KEY},
-        spec::Spec,
         steps::{backup::schedule, configure::client_address},
         survey::{Facts, facts::RunningEtcd, settings},
     },
@@ -66,32 +64,36 @@ pub(super) fn describe(
         return Err(ImportError::Unsupported("its own member list does not name it".to_owned()));
     };
 
-    let cluster = Cluster {
-        name,
-        token: token(&first.facts)?,
-        login,
-        tls: tls_paths("kubernetes.pem", "kubernetes-key.pem"),
-        data_dir: file::DATA_DIR.into(),
-        members: nodes.iter().map(|node| node.member.clone()).collect(),
+    let member = |node: &Node| {
+        let survey = node.survey.as_ref().ok();
+        let import =
+            |survey: &NodeSurvey| client_address::to_import(node.member.address, &survey.facts);
+        Member { client_address: survey.and_then(import), ..node.member.clone() }
     };
+    let tls = tls_paths("kubernetes.pem", "kubernetes-key.pem");
+    let cluster = Cluster {
+        login,
+        jump,
+        etcd: Etcd { version: version_to_pin(&all_facts), ..Etcd::safe() }.into(),
+        backup: Backups::default(),
+        ..Cluster::new(name, token(&first.facts)?, tls, nodes.iter().map(member).collect())
+    };
+    let listeners = surveyed.iter().filter_map(|(Node { member, .. }, survey)| {
+        Some((
+            member.name.clone(),
+            client_address::foreign_listener(member.address, &survey.facts)?,
+        ))
+    });
 
     let mut found = Discovery {
         cluster,
-        etcd: Etcd {
-            version: version_to_pin(&all_facts),
-            baseline: Baseline::Safe,
-            ..Etcd::default()
-        },
         obstacle: takeover_obstacle(&surveyed),
         repair: None,
         needs_tls_move: all_facts.iter().any(|facts| facts.needs_tls_move()),
         needs_takeover: all_facts.iter().any(|facts| facts.is_foreign()),
         notes: member_notes(&running, &nodes),
         running,
-        jump,
-        extra_names: Vec::new(),
-        client_addresses: by_member(&surveyed, client_address::to_import),
-        client_listeners: by_member(&surveyed, client_address::foreign_listener),
+        client_listeners: listeners.collect(),
         applied: all_facts
             .iter()
             .filter_map(|facts| facts.applied.clone())
@@ -143,16 +145,6 @@ fn takeover_obstacle(surveyed: &[(&Node, &NodeSurvey)]) -> Option<String> {
         let why = reconcile::takeover_obstacle(&node.member, &survey.facts)?;
         Some(format!("{}: {why}", node.member.name))
     })
-}
-
-fn by_member<T>(
-    surveyed: &[(&Node, &NodeSurvey)],
-    read: fn(Address, &Facts) -> Option<T>,
-) -> BTreeMap<MemberName, T> {
-    let values = surveyed.iter().filter_map(|(node, survey)| {
-        Some((node.member.name.clone(), read(node.member.address, &survey.facts)?))
-    });
-    values.collect()
 }
 
 fn setting<'a>(facts: &'a Facts, variable: &str) -> Option<&'a str> {
@@ -222,17 +214,12 @@ fn member_notes(running: &RunningEtcd, members: &[Node]) -> Vec<String> {
 impl Discovery {
     /// The content of `cluster.toml`.
     pub(crate) fn text(&self) -> String {
-        let jump = self.jump.clone();
-        let extra_names = self.extra_names.clone();
         // The file is for the whole team, and nobody has typed these users.
         let mut cluster = self.cluster.clone();
         for member in &mut cluster.members {
             member.login.user = None;
         }
-
-        let spec = Spec::new(cluster, self.etcd.clone());
-        Spec { extra_names, jump, client_addresses: self.client_addresses.clone(), ..spec }
-            .to_toml()
+        cluster.to_toml()
     }
 
     /// A sentence on the members that were reached as the first machine's user, which ssh would not
@@ -249,7 +236,7 @@ impl Discovery {
 
     /// The values come from the nodes, so the file's own parser has to accept them.
     fn validate(&self) -> Result<(), String> {
-        let read = file::read_all(&self.text(), Path::new("/"), None);
+        let read = Cluster::parse(&self.text(), Path::new("/"), None);
         read.map(drop).map_err(|error| error.problem.to_string())
     }
 
@@ -279,7 +266,7 @@ impl Discovery {
         let chosen = timers
             .iter()
             .max_by_key(|(serial, policy)| (policy.after.is_some(), *serial, count(policy)));
-        self.etcd.backup = chosen.map(|(_, policy)| policy.clone());
+        self.cluster.backup.policy = chosen.map(|(_, policy)| policy.clone());
         if chosen.is_some_and(|(_, policy)| count(policy) < timers.len()) {
             self.notes.push(
                 "The nodes' backup settings differ. The file has the newest or most common ones, \
@@ -288,7 +275,7 @@ impl Discovery {
             );
         }
         if self.after_command().is_some() {
-            self.etcd.after_file = Some(after_file::NAME.into());
+            self.cluster.backup.after_file = Some(after_file::NAME.into());
             self.notes.push(format!(
                 "The command in `after` may have a password, so it goes into the file {}, which \
                  git ignores.",
@@ -298,7 +285,7 @@ impl Discovery {
     }
 
     pub(super) fn after_command(&self) -> Option<&AfterCommand> {
-        self.etcd.backup.as_ref()?.after.as_ref()
+        self.cluster.backup.after()
     }
 
     /// Adds the settings that all members share. A path names a file that a new member would lack.
@@ -316,7 +303,7 @@ impl Discovery {
         let mut ignored = BTreeSet::new();
         for (variable, value) in processes.flat_map(|process| &process.settings) {
             let flag = flag_name(variable);
-            if !is_importable(variable) || self.etcd.settings.contains_key(&flag) {
+            if !is_importable(variable) || self.cluster.etcd.settings.contains_key(&flag) {
                 continue;
             }
             if rejected.contains(&flag) {
@@ -331,11 +318,14 @@ impl Discovery {
             let shared = shared_value(surveyed, variable);
             let is_shared = shared.is_some();
             let is_word = flag.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
-            self.etcd.settings.insert(flag.clone(), shared.unwrap_or_else(|| value.clone()));
+            self.cluster
+                .etcd_mut()
+                .settings
+                .insert(flag.clone(), shared.unwrap_or_else(|| value.clone()));
             let has_path = value.split([',', '=']).any(|part| part.starts_with('/'));
             let is_secret = secret_setting::is_secret(&flag, value);
             if !is_shared || !is_word || has_path || is_secret || self.validate().is_err() {
-                self.etcd.settings.remove(&flag);
+                self.cluster.etcd_mut().settings.remove(&flag);
                 left_out.insert(flag);
             }
         }
@@ -381,14 +371,14 @@ impl Discovery {
         } else {
             let choice = server_certificate::keep_names(surveyed, nodes.len());
             pair = choice.pair;
-            self.extra_names = choice.extra_names;
+            self.cluster.extra_names = choice.extra_names;
             self.notes.extend(choice.notes);
         }
 
         self.certificates.insert("ca.pem".to_owned(), ca.clone());
         self.add_member_pairs(nodes, surveyed, pair)?;
         if has_client_pair && let Some(client_ca) = client_ca {
-            self.etcd.client_ca = Some("client-ca.pem".into());
+            self.cluster.etcd_mut().client_ca = Some("client-ca.pem".into());
             self.certificates.insert("client-ca.pem".to_owned(), client_ca.clone());
             self.add_pair(first_node, CLIENT_PAIR, Client::Operator.pair(&self.cluster))?;
         }

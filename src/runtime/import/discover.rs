@@ -84,6 +84,7 @@ impl Entry {
             name: name.map_err(|error| unsupported(&error))?,
             // Only the member list has the address, and a login by `ssh_host` needs none.
             address: "127.0.0.1".parse().map_err(|error| unsupported(&error))?,
+            client_address: None,
             login: self.login.clone(),
             ssh_host: Some(self.host.clone()),
         })
@@ -213,7 +214,7 @@ fn to_member(
         && Settings::for_host(&address.to_string(), None, entry.login.port)
             .is_ok_and(|own| own.user_source == UserSource::LocalUser && own.user != user);
     let login = if needs_user { Login::of(user).unwrap_or_default() } else { Login::default() };
-    Ok(Member { name, address, login, ssh_host })
+    Ok(Member { login, ssh_host, ..Member::new(name, address) })
 }
 
 /// Surveys all members in parallel, except the one that `entry_survey` already covers.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use super::{Node, NodeSurvey, PEER_CA, PEER_PAIR, PairSettings, SERVER_PAIR};
 use crate::{
-    logic::spec::ExtraName,
+    cluster::extra_name::ExtraName,
     pki::{Bundle, Check, Need, Verdict, describe, extra_names, pem},
 };
 

@@ -4,10 +4,9 @@ use std::{fs, path::Path};
 
 use super::{describe::*, *};
 use crate::{
-    cluster::{ClusterId, Digest, EtcdVersion, Login, MemberId, file},
+    cluster::{Cluster, ClusterId, Digest, EtcdVersion, Login, MemberId},
     logic::{
         plan::Access,
-        spec::Spec,
         survey::{
             Answer,
             process::Process,
@@ -68,12 +67,7 @@ fn node(n: u64) -> Node {
     let name = format!("n{n}");
     let address = format!("10.0.0.{n}").parse().unwrap();
     Node {
-        member: Member {
-            name: name.parse().unwrap(),
-            address,
-            login: Login::default(),
-            ssh_host: None,
-        },
+        member: Member::new(name.parse().unwrap(), address),
         listed: KnownMember {
             id: MemberId(n),
             name,
@@ -139,12 +133,13 @@ fn of_different_backup_commands_the_newest_or_most_common_one_is_imported() {
 #[test]
 fn the_file_has_the_members_version_data_dir_and_shared_settings() {
     let found = import(|_, _| {}).unwrap();
-    let (read, etcd) = file::read_all(&found.text(), Path::new("/prod"), None).unwrap();
+    let cluster = written(&found);
+    let etcd = &cluster.etcd;
     let members = "n1=https://10.0.0.1:2380,n2=https://10.0.0.2:2380,n3=https://10.0.0.3:2380";
-    assert_eq!(read.cluster.initial_cluster(), members);
-    assert_eq!(read.cluster.data_dir, Path::new("/srv/kv"));
+    assert_eq!(cluster.initial_cluster(), members);
+    assert_eq!(cluster.data_dir, Path::new("/srv/kv"));
     assert_eq!(etcd.version, Some(EtcdVersion::new(3, 5, 36)));
-    assert_eq!(Vec::from_iter(etcd.settings), [("snapshot-count".into(), "5000".into())]);
+    assert_eq!(Vec::from_iter(etcd.settings.clone()), [("snapshot-count".into(), "5000".into())]);
     assert_eq!(keys(&found), ["n1:/tls/peer.key kubernetes-key.pem"]);
     assert_eq!((found.obstacle, found.needs_takeover, found.notes), (None, true, vec![]));
 
@@ -152,7 +147,7 @@ fn the_file_has_the_members_version_data_dir_and_shared_settings() {
         process(node).executable = "/usr/bin/etcd".to_owned();
         node.survey.as_mut().unwrap().facts.installed = Some(EtcdVersion::new(3, 4, 23));
     });
-    assert_eq!(packaged.unwrap().etcd.version, None);
+    assert_eq!(packaged.unwrap().cluster.etcd.version, None);
 }
 
 #[test]
@@ -168,9 +163,10 @@ fn hostile_secret_and_local_settings_stay_out_of_the_file() {
         set(node, "ETCD_CORS", "a # [b]");
     });
     let found = found.unwrap();
-    let (read, etcd) = file::read_all(&found.text(), Path::new("/prod"), None).unwrap();
+    let cluster = written(&found);
+    let etcd = &cluster.etcd;
     assert_eq!(etcd.settings.values().collect::<Vec<_>>(), ["a # [b]", "5000"]);
-    assert_eq!(read.cluster.token.as_str(), "etcd-cluster");
+    assert_eq!(cluster.token.as_str(), "etcd-cluster");
     let note = "These settings stay on the nodes, outside the file: client-crl-file, \
                 distributed-tracing-address, log-level, max-wals, x = 1 #.";
     assert_eq!(found.notes, [note]);
@@ -224,7 +220,7 @@ fn what_quorate_cannot_manage_is_imported_with_the_reason() {
     ];
     for (edit, reason) in cases {
         let found = import(edit).unwrap();
-        file::read(&found.text(), Path::new("/prod"), None).unwrap();
+        written(&found);
         assert!(
             found.obstacle.as_ref().is_some_and(|why| why.contains(reason)),
             "{:?}",
@@ -332,21 +328,22 @@ fn settings_for_discovery_and_those_that_etcd_rejects_are_left_out() {
         rejected.insert("proxy".to_owned(), "flag provided but not defined".to_owned());
     });
     let found = found.unwrap();
-    assert_eq!(found.etcd.settings.keys().collect::<Vec<_>>(), ["snapshot-count"]);
+    assert_eq!(found.cluster.etcd.settings.keys().collect::<Vec<_>>(), ["snapshot-count"]);
     assert!(found.notes.concat().ends_with("not in the file: proxy."), "{:?}", found.notes);
     // A takeover keeps no managed setting.
     assert!(crate::logic::survey::settings::is_managed("ETCD_DISCOVERY_ENDPOINTS"));
 }
 
-fn spec(found: &Discovery) -> Spec {
-    Spec::parse(&found.text(), Path::new("/prod"), None).unwrap()
+fn written(found: &Discovery) -> Cluster {
+    Cluster::parse(&found.text(), Path::new("/prod"), None).unwrap()
 }
 
 #[test]
 fn only_the_members_that_need_the_jump_host_go_through_it() {
     let found = import(|n, node| node.jump = (n == 3).then(|| "10.0.0.1".to_owned())).unwrap();
-    let Spec { cluster, jump, .. } = spec(&found);
-    let routes: Vec<_> = cluster.members.iter().map(|m| m.jump_host(jump.as_deref())).collect();
+    let cluster = written(&found);
+    let routes: Vec<_> =
+        cluster.members.iter().map(|m| m.jump_host(cluster.jump.as_deref())).collect();
     assert_eq!(routes, [None, None, Some("10.0.0.1")]);
     assert!(found.notes.concat().starts_with("n3 is reached through 10.0.0.1"));
 }
@@ -390,7 +387,7 @@ fn no_name_of_a_server_certificate_is_lost() {
     for (peer, server, edit, pair, extra_names, note) in cases {
         let found = import_with_names(peer, server, edit);
         assert_eq!(keys(&found)[0], format!("n1:/tls/{pair}.key n1.key"), "{peer:?} {server:?}");
-        let kept: Vec<_> = spec(&found).extra_names.iter().map(ToString::to_string).collect();
+        let kept: Vec<_> = written(&found).extra_names.iter().map(ToString::to_string).collect();
         assert_eq!(kept, extra_names);
         let notes = found.notes.concat();
         assert!(notes.contains(note) && notes.is_empty() == note.is_empty(), "{notes}");

@@ -18,7 +18,7 @@ use crate::{
         input_file::{self, FileKind},
     },
     cluster::{
-        Address, Cluster, Etcd, EtcdVersion, Login, Member, TlsPaths, etcd::Source, file,
+        Address, Cluster, Etcd, EtcdVersion, Login, Member, TlsPaths, etcd::Source,
         url_login::LOGIN_FILE,
     },
     pki::{
@@ -53,11 +53,11 @@ pub(super) fn provision(
         *source = Source::Folder(fetch(lab_dir, *version)?);
     }
 
-    let cluster = cluster(lab_dir, settings, machines)?;
+    let etcd = etcd.unwrap_or_default().into();
+    let cluster = Cluster { etcd, ..cluster(lab_dir, settings, machines)? };
     issue_certificates(lab_dir, &cluster)?;
-    let etcd = etcd.unwrap_or_default();
     add_mirror_login(options)?;
-    lab_dir.write(CLUSTER_FILE, file::write_all(&cluster, &etcd).as_bytes(), 0o644)
+    lab_dir.write(CLUSTER_FILE, cluster.to_toml().as_bytes(), 0o644)
 }
 
 /// Saves the mirror's login, if it has one. Another process that builds the machines gets the mirror
@@ -102,7 +102,9 @@ fn ensure_same_version(lab_dir: &LabDir, requested: &Etcd) -> Result<(), Error> 
     let path = lab_dir.file(CLUSTER_FILE);
     let text = input_file::read_text(&path, FileKind::CLUSTER).with_path(&path)?;
     // `up` reports parse errors, with their line numbers.
-    let Ok((_, existing)) = file::read_all(&text, lab_dir.dir(), None) else { return Ok(()) };
+    let Ok(Cluster { etcd: existing, .. }) = Cluster::parse(&text, lab_dir.dir(), None) else {
+        return Ok(());
+    };
     let describe = |etcd: &Etcd| {
         etcd.version.map_or_else(|| "Debian's package".to_owned(), |version| version.to_string())
     };
@@ -120,23 +122,22 @@ fn ensure_same_version(lab_dir: &LabDir, requested: &Etcd) -> Result<(), Error> 
 fn cluster(lab_dir: &LabDir, settings: &Settings, machines: &[Machine]) -> Result<Cluster, Error> {
     let member = |m: &Machine| {
         let address: Address = m.address.to_string().parse()?;
-        Ok(Member { name: m.name.clone(), address, login: Login::default(), ssh_host: None })
+        Ok(Member::new(m.name.clone(), address))
     };
-    Ok(Cluster {
-        name: "practice".parse()?,
-        token: settings.token.clone(),
-        login: Login {
-            user: Some("root".to_owned()),
-            port: None,
-            identity: Some(lab_dir.file("id_ed25519")),
-            known_hosts: Some(lab_dir.file("known_hosts")),
-        },
-        tls: TlsPaths {
-            ca: lab_dir.file("ca.pem"),
-            cert: lab_dir.file("kubernetes.pem"),
-            key: lab_dir.file("kubernetes-key.pem"),
-        },
-        data_dir: file::DATA_DIR.into(),
-        members: machines.iter().map(member).collect::<Result<_, Error>>()?,
-    })
+    let members = machines.iter().map(member).collect::<Result<_, Error>>()?;
+    let tls = TlsPaths {
+        ca: lab_dir.file("ca.pem"),
+        cert: lab_dir.file("kubernetes.pem"),
+        key: lab_dir.file("kubernetes-key.pem"),
+    };
+
+    let mut cluster = Cluster::new("practice".parse()?, settings.token.clone(), tls, members);
+    cluster.login = Login {
+        user: Some("root".to_owned()),
+        port: None,
+        identity: Some(lab_dir.file("id_ed25519")),
+        known_hosts: Some(lab_dir.file("known_hosts")),
+    };
+    cluster.follow_handout();
+    Ok(cluster)
 }

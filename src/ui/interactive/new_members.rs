@@ -39,7 +39,7 @@ pub(super) fn find(
     let new = NewMember { host_name: None, address, ssh_host: route.host, login };
 
     // No script runs on a course's machine until the user has confirmed it as disposable.
-    if loaded.disposable && !loaded.practice {
+    if loaded.cluster.disposable && !loaded.practice {
         return Ok(new);
     }
     let host_name = read_host_name(machine, &new, connector, cancel)?;
@@ -60,6 +60,7 @@ fn read_host_name(
     let member = Member {
         name: name.map_err(|error| unusable(&error))?,
         address: new.address,
+        client_address: None,
         login: new.login.clone(),
         ssh_host: new.ssh_host.clone(),
     };

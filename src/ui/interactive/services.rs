@@ -113,7 +113,7 @@ impl RunServices {
     /// The backups of the members that the polls cover.
     fn poll_backups(&self) -> ClusterResult {
         let mut polled = self.loaded.clone();
-        polled.spec.cluster = self.status.cluster();
+        polled.cluster = self.status.cluster();
         ClusterResult::Backup(Box::new(backups::run(
             &polled,
             &self.watcher,

@@ -352,7 +352,7 @@ fn run_new_cluster(
     model: &Model,
 ) -> Result<NextAction> {
     let loaded = find_file(path)?;
-    if let Some(chosen) = course.filter(|_| loaded.is_lab) {
+    if let Some(chosen) = course.filter(|_| loaded.cluster.purpose.is_lab()) {
         chosen.assign_to(&loaded)?;
     }
     let config = run_config(&loaded, Intent::Up)?;

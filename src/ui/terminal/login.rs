@@ -2,7 +2,6 @@
 
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
-    sync::Arc,
     time::Instant,
 };
 
@@ -64,17 +63,12 @@ fn log_in_and_survey(
     }));
 
     let address = address?;
-    let member = Member { name: request.name.clone(), address, login, ssh_host };
+    let member = Member { login, ssh_host, ..Member::new(request.name.clone(), address) };
     let started_at = Instant::now();
     let login = match connector.connect(&member, cancel) {
         Ok(mut connection) => {
             let took_ms = u64::try_from(started_at.elapsed().as_millis()).ok();
-            let survey = observe::survey(
-                connection.host.as_mut(),
-                &request.cluster,
-                &member,
-                &Arc::default(),
-            );
+            let survey = observe::survey(connection.host.as_mut(), &request.cluster, &member);
             let facts = survey.ok().and_then(Result::ok).map(Box::new);
             let has_firewall = facts.as_ref().is_some_and(|facts| facts.firewall.is_some());
             let caller =

@@ -8,7 +8,7 @@ use std::{
 };
 
 use quorate::{
-    cluster::{Cluster, Identity, Login, Member, TlsPaths, file},
+    cluster::{Cluster, Identity, Login, Member, TlsPaths},
     event::{Ended, Intent, StepOutcome, TaskOutcome, state::TaskState, table},
     pki::{Pairs, issue_for},
     ui::screen::{Model, PageId, wizard::answers::draft::Draft},
@@ -32,22 +32,21 @@ fn copied() -> TempDir {
 
 /// New certificates where the cluster file has the old ones: no private key is stored here.
 fn issue_certificates(cluster_file: &Path) -> Cluster {
-    let read = file::read(&text(cluster_file), cluster_file.parent().unwrap(), None).unwrap();
-    assert_eq!(read.warnings, Vec::<String>::new());
+    let cluster =
+        Cluster::parse(&text(cluster_file), cluster_file.parent().unwrap(), None).unwrap();
+    assert_eq!(cluster.warnings(), Vec::<String>::new());
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs();
-    let folder = read.cluster.tls.ca.parent().unwrap();
+    let folder = cluster.tls.ca.parent().unwrap();
     fs::create_dir_all(folder).unwrap();
-    let set = issue_for(&read.cluster, Pairs::Shared, now.try_into().unwrap(), 30).unwrap();
+    let set = issue_for(&cluster, Pairs::Shared, now.try_into().unwrap(), 30).unwrap();
     set.write_set(folder).unwrap();
-    read.cluster
+    cluster
 }
 
 fn members() -> Vec<Member> {
-    let member = |number: u8| Member {
-        name: format!("icc-etcd-{number}").parse().unwrap(),
-        address: format!("198.18.60.{}", 31 + number).parse().unwrap(),
-        login: Login::default(),
-        ssh_host: None,
+    let member = |number: u8| {
+        let name = format!("icc-etcd-{number}").parse().unwrap();
+        Member::new(name, format!("198.18.60.{}", 31 + number).parse().unwrap())
     };
     (1..=5).map(member).collect()
 }
@@ -55,34 +54,30 @@ fn members() -> Vec<Member> {
 #[test]
 fn cluster_files_are_read_in_full() {
     let here = Path::new("/here");
-    let read = |path: &str| file::read(&text(&stored(path)), here, None).unwrap().cluster;
+    let read = |path: &str| Cluster::parse(&text(&stored(path)), here, None).unwrap();
     let folder = Path::new("/var/lib/quorate-golden");
     let tls = |folder: &Path| TlsPaths {
         ca: folder.join("ca.pem"),
         cert: folder.join("kubernetes.pem"),
         key: folder.join("kubernetes-key.pem"),
     };
+    let cluster = |name: &str, token: &str, folder| {
+        Cluster::new(name.parse().unwrap(), token.parse().unwrap(), tls(folder), members())
+    };
     let practice = Cluster {
-        name: "practice".parse().unwrap(),
-        token: "etcd-cluster-0".parse().unwrap(),
         login: Login {
             user: Some("root".to_owned()),
             port: None,
             identity: Some(folder.join("id_ed25519")),
             known_hosts: Some(folder.join("known_hosts")),
         },
-        tls: tls(folder),
         data_dir: "/var/lib/etcd".into(),
-        members: members(),
+        ..cluster("practice", "etcd-cluster-0", folder)
     };
     assert_eq!(read("practice/cluster.toml"), practice);
     let kubernetes = Cluster {
-        name: "kubernetes".parse().unwrap(),
-        token: "etcd-cluster-7".parse().unwrap(),
-        login: Login::default(),
-        tls: tls(Path::new("/root/certificates")),
         data_dir: "/srv/etcd".into(),
-        members: members(),
+        ..cluster("kubernetes", "etcd-cluster-7", Path::new("/root/certificates"))
     };
     assert_eq!(read("kubernetes/cluster.toml"), kubernetes);
 }

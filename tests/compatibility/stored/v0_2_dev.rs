@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use quorate::{
-    cluster::{EtcdVersion, etcd::Source, file},
+    cluster::{Cluster, EtcdVersion, etcd::Source},
     event::{Ended, table},
     runtime::history::cluster_lock,
     ui::screen::PageId,
@@ -28,13 +28,13 @@ fn sample(name: &str) -> PathBuf {
 #[test]
 fn the_cluster_file_keeps_its_release_settings_and_client_ca() {
     let here = Path::new("/here");
-    let (read, etcd) = file::read_all(&text(&sample("cluster.toml")), here, None).unwrap();
-    assert_eq!(read.cluster.members.len(), MEMBERS.len());
-    assert_eq!(etcd.version, Some(EtcdVersion::new(3, 6, 17)));
-    assert_eq!(etcd.source, Source::Folder(here.join("releases")));
-    assert_eq!(etcd.client_ca, Some(here.join("client-ca.pem")));
+    let cluster = Cluster::parse(&text(&sample("cluster.toml")), here, None).unwrap();
+    assert_eq!(cluster.members.len(), MEMBERS.len());
+    assert_eq!(cluster.etcd.version, Some(EtcdVersion::new(3, 6, 17)));
+    assert_eq!(cluster.etcd.source, Source::Folder(here.join("releases")));
+    assert_eq!(cluster.etcd.client_ca, Some(here.join("client-ca.pem")));
     let settings: Vec<_> =
-        etcd.settings.iter().map(|(flag, value)| format!("{flag}={value}")).collect();
+        cluster.etcd.settings.iter().map(|(flag, value)| format!("{flag}={value}")).collect();
     assert_eq!(settings, ["auto-compaction-retention=1h", "quota-backend-bytes=4294967296"]);
 }
 

@@ -26,14 +26,13 @@ use std::{
 };
 
 use quorate::{
-    cluster::{EtcdVersion, etcd::Source},
+    cluster::{Cluster, EtcdVersion, etcd::Source},
     event::{By, Ended, Hint, Step, table},
     logic::{
         record::{
             Detail,
             change::{Cost, PlannedChange, Subject},
         },
-        spec::Spec,
         training::{course::Course, exercise::Exercise},
     },
     runtime::{
@@ -172,12 +171,13 @@ fn the_log_of_a_firewall_change_tells_members_from_clients() {
 #[test]
 fn the_cluster_file_keeps_its_firewall_clients_and_its_release() {
     let file = text(&sample("operator/cluster.toml"));
-    let spec = Spec::parse(&file, Path::new("/here"), None).unwrap();
-    assert_eq!(spec.warnings(), Vec::<String>::new());
-    let clients: Vec<_> = spec.firewall.unwrap().clients.iter().map(ToString::to_string).collect();
+    let cluster = Cluster::parse(&file, Path::new("/here"), None).unwrap();
+    assert_eq!(cluster.warnings(), Vec::<String>::new());
+    let clients: Vec<_> =
+        cluster.firewall.unwrap().clients.iter().map(ToString::to_string).collect();
     assert_eq!(clients, FIREWALL_CLIENTS);
-    assert_eq!(spec.etcd.version, Some(EtcdVersion::new(3, 5, 36)));
-    assert_eq!(spec.etcd.source, Source::Folder("/var/lib/quorate-samples/releases".into()));
+    assert_eq!(cluster.etcd.version, Some(EtcdVersion::new(3, 5, 36)));
+    assert_eq!(cluster.etcd.source, Source::Folder("/var/lib/quorate-samples/releases".into()));
 }
 
 #[test]
@@ -222,8 +222,8 @@ fn the_practice_folder_keeps_its_student_and_its_machines() {
     let folder = dir.path().join("practice");
     let student = practice::student(&folder).unwrap();
     assert_eq!(student.to_string(), STUDENT);
-    let spec = Spec::parse(&text(&folder.join("cluster.toml")), &folder, None).unwrap();
-    assert!(student.owns(&spec.cluster.token));
+    let cluster = Cluster::parse(&text(&folder.join("cluster.toml")), &folder, None).unwrap();
+    assert!(student.owns(&cluster.token));
 
     let status = says(&dir, &["practice", "status", "--dir", folder.to_str().unwrap()]);
     for [name, _, address] in MEMBERS {

@@ -21,7 +21,7 @@ use std::{
 };
 
 use quorate::{
-    cluster::file,
+    cluster::Cluster,
     event::{Ended, table},
     logic::record::Record,
     runtime::history::{cluster_lock, connections},
@@ -147,9 +147,9 @@ fn an_exercise_replays_its_faults_and_is_reported_with_who_repaired_them() {
 #[test]
 fn the_cluster_file_keeps_its_backup_schedule_and_the_ids_of_its_saved_plan() {
     let file = text(&sample("scheduled/cluster.toml"));
-    let (read, etcd) = file::read_all(&file, Path::new("/here"), None).unwrap();
-    assert_eq!(read.warnings, Vec::<String>::new());
-    let backup = etcd.backup.unwrap();
+    let cluster = Cluster::parse(&file, Path::new("/here"), None).unwrap();
+    assert_eq!(cluster.warnings(), Vec::<String>::new());
+    let backup = cluster.backup.policy.clone().unwrap();
     assert_eq!((backup.schedule.as_str(), backup.keep), ("03:30", 14));
     assert_eq!(backup.dir, "/var/backups/etcd");
     assert_eq!(
@@ -169,11 +169,11 @@ fn the_cluster_file_keeps_its_backup_schedule_and_the_ids_of_its_saved_plan() {
 #[test]
 fn an_imported_folder_names_its_cluster_members_and_certificates() {
     let (folder, cluster_file) = (sample("imported"), sample("imported/cluster.toml"));
-    let (read, _) = file::read_all(&text(&cluster_file), &folder, None).unwrap();
-    assert_eq!(read.warnings, Vec::<String>::new());
-    let names: Vec<_> = read.cluster.members.iter().map(|member| member.name.as_str()).collect();
+    let cluster = Cluster::parse(&text(&cluster_file), &folder, None).unwrap();
+    assert_eq!(cluster.warnings(), Vec::<String>::new());
+    let names: Vec<_> = cluster.members.iter().map(|member| member.name.as_str()).collect();
     assert_eq!(names, NAMES);
-    for certificate in [&read.cluster.tls.ca, &read.cluster.tls.cert] {
+    for certificate in [&cluster.tls.ca, &cluster.tls.cert] {
         assert!(fs::exists(certificate).unwrap(), "{}", certificate.display());
     }
 

@@ -14,9 +14,9 @@ use std::{
 };
 
 use quorate::{
-    cluster::{Digest, MemberName},
+    cluster::{Cluster, Digest, MemberName},
     event::Ended,
-    logic::{spec::Spec, training::course::Course},
+    logic::training::course::Course,
     runtime::history::lab_record::{CourseChoice, LabRecord},
 };
 use serde_json::Value;
@@ -66,11 +66,12 @@ fn a_labs_record_keeps_its_course_and_its_confirmed_machines() {
 #[test]
 fn the_cluster_file_keeps_its_new_keys() {
     let folder = sample("disposable");
-    let spec = Spec::parse(&text(&folder.join("cluster.toml")), &folder, None).unwrap();
-    assert!(spec.disposable);
-    assert_eq!(spec.jump.as_deref(), Some("198.18.100.32"));
-    let members = spec.cluster.members.iter();
-    let addresses: Vec<_> = members.map(|member| spec.client_address(member).to_string()).collect();
+    let cluster = Cluster::parse(&text(&folder.join("cluster.toml")), &folder, None).unwrap();
+    assert!(cluster.disposable);
+    assert_eq!(cluster.jump.as_deref(), Some("198.18.100.32"));
+    let members = cluster.members.iter();
+    let addresses: Vec<_> =
+        members.map(|member| member.address_for_clients().to_string()).collect();
     assert_eq!(addresses, ["198.18.100.32", "198.18.100.133", "198.18.100.34"]);
 }
 

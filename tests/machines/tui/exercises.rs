@@ -19,7 +19,7 @@ use crate::{
 
 pub(super) fn cluster_in(dir: &std::path::Path) -> quorate::cluster::Cluster {
     let text = std::fs::read_to_string(dir.join("cluster.toml")).expect("the cluster file");
-    quorate::cluster::file::read(&text, dir, None).expect("a cluster").cluster
+    quorate::cluster::Cluster::parse(&text, dir, None).expect("a cluster")
 }
 
 /// Opens the known cluster from Welcome.

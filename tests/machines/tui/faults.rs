@@ -6,7 +6,7 @@ use std::{
 };
 
 use quorate::{
-    cluster::file,
+    cluster::Cluster,
     event::RunEvent,
     logic::{
         record::Record,
@@ -42,7 +42,7 @@ fn faults() -> impl Iterator<Item = &'static Exercise> {
 
 pub(crate) fn every_fault_is_detected_and_can_be_repaired(lab: &Lab) {
     let text = fs::read_to_string(lab.file()).expect("the cluster file");
-    let cluster = file::read(&text, lab.dir(), None).expect("a cluster").cluster;
+    let cluster = Cluster::parse(&text, lab.dir(), None).expect("a cluster");
     let nodes = ["icc-etcd-5", "icc-etcd-4"];
     let up = || lab.quorate(&["up", &lab.file(), "--plain", "--yes"]);
     let status = || lab.quorate(&["status", &lab.file()]);

@@ -4,17 +4,12 @@ use std::path::Path;
 
 use crossterm::event::KeyCode;
 use quorate::{
-    cluster::{EtcdVersion, MemberName},
-    logic::{
-        connect::{
-            Client, ClientAccess, ClientKey, Connection,
-            client_status::{ClientStatus, Requirements},
-            outcome::{
-                Answer, Authentication, Certificate, CertificateChange, Outcome, Proof, Route,
-            },
-            settings::Settings,
-        },
-        spec::Application,
+    cluster::{EtcdVersion, MemberName, application::Application},
+    logic::connect::{
+        Client, ClientAccess, ClientKey, Connection,
+        client_status::{ClientStatus, Requirements},
+        outcome::{Answer, Authentication, Certificate, CertificateChange, Outcome, Proof, Route},
+        settings::Settings,
     },
     ui::screen::{
         Effect, Job, JobError, Model, Msg, PageId,

@@ -5,11 +5,11 @@ use std::path::Path;
 use crossterm::event::KeyCode;
 use quorate::{
     app::edits::{ClusterFile, EditJob, EditReport},
+    cluster::Cluster,
     event::{Ended, Finding, Observation, RunEvent, Severity},
     logic::{
         findings::{Key, found, values, warning},
         record::{Detail, Entry, Record, change::PlannedChange},
-        spec::Spec,
         steps::Operation,
     },
     pki::Validity,
@@ -48,8 +48,8 @@ pub(crate) fn type_text(model: &mut Model, text: &str) {
 }
 
 pub(crate) fn read_file(model: &mut Model, text: &str) {
-    let spec = Spec::parse(text, Path::new("/lab"), None).expect("a cluster file");
-    let file = ClusterFile { text: text.to_owned(), spec };
+    let cluster = Cluster::parse(text, Path::new("/lab"), None).expect("a cluster file");
+    let file = ClusterFile { text: text.to_owned(), cluster: cluster.into() };
     update(model, Msg::Done(ClusterResult::Edit(Ok(EditReport::Read(Box::new(file)))).into()));
 }
 

@@ -2,8 +2,8 @@
 
 use crossterm::event::KeyCode;
 use quorate::{
+    cluster::application::Application,
     event::{RunEvent, Step},
-    logic::spec::Application,
     ui::screen::{Model, Msg, Overlay, PageId, RunMode, update, wizard::answers::etcd::Purpose},
 };
 

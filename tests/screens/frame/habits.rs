@@ -14,7 +14,8 @@ use proptest::{
 };
 use quorate::{
     app::user_files::completion::Completion,
-    logic::{connect::Client, spec::Application},
+    cluster::application::Application,
+    logic::connect::Client,
     runtime::ssh::{connect::RootAccess, prompt::Reply},
     ui::screen::{
         Context, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId, RunCommand, RunMode,

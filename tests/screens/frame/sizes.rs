@@ -4,8 +4,8 @@ use std::thread;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use quorate::{
+    cluster::Cluster,
     event::RunEvent,
-    logic::spec::Spec,
     ui::screen::{
         Context, Effect, Model, Msg, Overlay, PageId, exit_summary, model::pages::Pages,
         run::pages::guided, update,
@@ -129,8 +129,8 @@ fn missing_key() -> Model {
 fn disposable() -> Model {
     let mut model = Model::default();
     let file = include_str!("../../fixtures/cluster.toml");
-    model.inputs_mut().spec =
-        Some(Spec::parse(file, "/lab".as_ref(), None).expect("a cluster file"));
+    model.inputs_mut().cluster =
+        Some(Cluster::parse(file, "/lab".as_ref(), None).expect("a cluster file").into());
     model.page = PageId::Disposable;
     model
 }

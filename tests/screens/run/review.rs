@@ -4,13 +4,12 @@ use std::{collections::BTreeMap, path::Path, sync::Arc};
 
 use crossterm::event::KeyCode;
 use quorate::{
-    cluster::{Cluster, Etcd, Release, file, kubeadm},
+    cluster::{Cluster, Etcd, Release, kubeadm},
     event::{Observation, RunEvent, Step, StepOutcome},
     logic::{
         findings::{Key, found, values},
         record::{Detail, Entry, Record, release_note::ReleaseNote},
         render::plan_text::{Basis, PlanText},
-        spec::Spec,
         steps::{NodeFiles, Operation},
         survey::Facts,
     },
@@ -37,7 +36,7 @@ fn cluster() -> Cluster {
         "version = 1\nname = \"icc-etcd\"\ntoken = \"etcd-cluster-0\"\n[tls]\nca = \"ca.pem\"\n\
          cert = \"kubernetes.pem\"\nkey = \"kubernetes-key.pem\"\n{members}"
     );
-    file::read(&text, Path::new("/home/ops/icc-etcd"), None).expect("a cluster file").cluster
+    Cluster::parse(&text, Path::new("/home/ops/icc-etcd"), None).expect("a cluster file")
 }
 
 /// The plan for fresh machines, with `edit` applied to the third machine's facts.
@@ -326,7 +325,7 @@ fn the_wizards_first_setup_is_one_list() {
     let mut model = review(&log, numbered(|_| ()));
     let mut etcd = Etcd { version: Some(kubeadm::RECOMMENDED), ..Etcd::safe() };
     etcd.settings.insert("listen-metrics-urls".to_owned(), "http://{address}:2381".to_owned());
-    model.inputs_mut().spec = Some(Spec::new(cluster(), etcd));
+    model.inputs_mut().cluster = Some(Cluster { etcd: etcd.into(), ..cluster() }.into());
     model.capabilities.back = Some(OpenedFrom::Wizard { has_unnamed: false });
     snapshot("review-first-setup", model);
 }

@@ -1,14 +1,12 @@
 //! Clients, monitoring and backup schedules: in the setup, and for a running cluster.
 
-use std::{collections::BTreeSet, path::Path, sync::Arc};
+use std::{collections::BTreeSet, path::Path};
 
 use crossterm::event::KeyCode;
 use quorate::{
     app::{edits::EditJob, new_cluster::SaveError},
-    logic::{
-        spec::{Application, Spec},
-        survey::{firewall::Firewall, firewall_survey::FirewallSurvey},
-    },
+    cluster::{Cluster, application::Application},
+    logic::survey::{firewall::Firewall, firewall_survey::FirewallSurvey},
     ui::screen::{
         Effect, Job, JobError, Model, Msg, PageId,
         cluster::{ClusterJob, ClusterResult},
@@ -82,7 +80,7 @@ fn saved_clients(model: &mut Model) -> Option<String> {
         Effect::Job(Job::Wizard(WizardJob::Save { answers, .. })) => Some(answers),
         _ => None,
     });
-    saved.expect("a saved file").firewall.map(|policy| list(&policy.clients))
+    saved.expect("a saved file").cluster.firewall.map(|policy| list(&policy.clients))
 }
 
 #[test]
@@ -153,8 +151,8 @@ fn the_draft_keeps_the_answer() {
     assert_eq!(clients::policy(&model.answers), clients::policy(&first.answers));
 }
 
-fn spec(text: &str) -> Spec {
-    Spec::parse(text, Path::new("/lab"), None).expect("a cluster file")
+fn cluster(text: &str) -> Cluster {
+    Cluster::parse(text, Path::new("/lab"), None).expect("a cluster file")
 }
 
 fn read_firewalls(model: &mut Model, answer: Result<&str, &str>) {
@@ -166,7 +164,7 @@ fn read_firewalls(model: &mut Model, answer: Result<&str, &str>) {
 pub(crate) fn connect_page(rules: &str) -> Model {
     let mut model = connect::page();
     model.capabilities.edit = true;
-    model.inputs_mut().spec = Some(spec(SAMPLE));
+    model.inputs_mut().cluster = Some(cluster(SAMPLE).into());
     read_firewalls(&mut model, Ok(&format!("{UFW}{rules}")));
     model
 }
@@ -184,13 +182,13 @@ fn open_edit(model: &mut Model, file: &str, answers: &str) {
 }
 
 /// Submits the answers, and returns the edited file.
-fn edited(model: &mut Model) -> Spec {
+fn edited(model: &mut Model) -> Cluster {
     let after = enter(model).into_iter().find_map(|effect| match effect {
         Effect::Job(Job::Cluster(ClusterJob::Edit(EditJob::Write { after, .. }))) => Some(after),
         _ => None,
     });
     assert!(after.is_some(), "{}", ui_text(model));
-    spec(&after.unwrap_or_default())
+    cluster(&after.unwrap_or_default())
 }
 
 #[test]
@@ -250,18 +248,17 @@ fn prometheus() -> Model {
     while !ui_text(&model).contains(&format!("▸ {}", Application::Prometheus)) {
         key(&mut model, KeyCode::Down);
     }
-    let mut file = spec(SAMPLE);
-    Arc::make_mut(&mut file.etcd).settings.clear();
-    model.inputs_mut().spec = Some(file);
+    let mut file = cluster(SAMPLE);
+    file.etcd_mut().settings.clear();
+    model.inputs_mut().cluster = Some(file.into());
     model
 }
 
 /// The sample file, with only this value for the metrics port.
 fn with_metrics(urls: &str) -> String {
-    let mut file = spec(SAMPLE);
+    let mut file = cluster(SAMPLE);
     let setting = Some(("listen-metrics-urls".to_owned(), urls.to_owned()));
-    Arc::make_mut(&mut file.etcd).settings =
-        setting.filter(|_| !urls.is_empty()).into_iter().collect();
+    file.etcd_mut().settings = setting.filter(|_| !urls.is_empty()).into_iter().collect();
     file.to_toml()
 }
 
@@ -299,7 +296,7 @@ fn prometheus_is_offered_a_metrics_port_and_the_clients_keep_their_rules() {
 pub(crate) fn backups_page() -> Model {
     let mut model = backups();
     model.capabilities.edit = true;
-    model.inputs_mut().spec = Some(spec(SAMPLE));
+    model.inputs_mut().cluster = Some(cluster(SAMPLE).into());
     model
 }
 
@@ -308,7 +305,7 @@ fn the_backups_page_adds_a_schedule() {
     snapshot("backups-schedule", backups_page());
     let mut model = backups_page();
     open_edit(&mut model, SAMPLE, "03:30\n14");
-    let policy = edited(&mut model).etcd.backup.clone().expect("a schedule");
+    let policy = edited(&mut model).backup.policy.clone().expect("a schedule");
     assert_eq!((policy.schedule.as_str(), policy.keep), ("03:30", 14));
     for (answers, message) in
         [("0 3 * * *\n", "not a systemd calendar event"), ("\n0", "how many backups to keep")]
@@ -325,7 +322,7 @@ fn the_backups_page_adds_a_schedule() {
 #[test]
 fn the_review_of_a_first_setup_lists_the_backup_timer() {
     let mut model = model_at(NO_PACKAGES, 500);
-    model.inputs_mut().spec = Some(spec(&format!("{SAMPLE}[backup]\n")));
+    model.inputs_mut().cluster = Some(cluster(&format!("{SAMPLE}[backup]\n")).into());
     assert_shows(&model, "Backups daily; the last seven stay in /var/backups/etcd");
 }
 

@@ -161,11 +161,14 @@ fn pages() {
 #[test]
 fn the_labs_files_preselect_the_labs_cluster() {
     let lab = save(&mut found(), &[Enter]);
-    assert!(lab.is_lab && lab.used_for.is_none());
-    assert_eq!((lab.cluster.token.as_str(), &lab.etcd), ("etcd-cluster-0", &Etcd::default()));
+    assert!(lab.cluster.purpose.is_lab());
+    assert_eq!(
+        (lab.cluster.token.as_str(), &*lab.cluster.etcd),
+        ("etcd-cluster-0", &Etcd::default())
+    );
 
     let mut elsewhere = page_with(|request| vec![Offer { is_in_home: false, ..good(request) }]);
-    assert!(!save(&mut elsewhere, &[Enter]).is_lab);
+    assert!(!save(&mut elsewhere, &[Enter]).cluster.purpose.is_lab());
 }
 
 #[test]
@@ -282,6 +285,9 @@ fn a_draft_asks_for_the_key_again_and_keeps_its_purpose() {
 
         let saved = save(&mut model, &[Enter]);
         assert_eq!(saved.cluster.token.as_str(), token);
-        assert_eq!([saved.is_lab, saved.etcd.backup.is_none()], [keys.is_empty(); 2]);
+        assert_eq!(
+            [saved.cluster.purpose.is_lab(), saved.cluster.backup.policy.is_none()],
+            [keys.is_empty(); 2]
+        );
     }
 }

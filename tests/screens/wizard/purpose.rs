@@ -5,14 +5,12 @@ use quorate::{
     app::new_cluster::{NewCluster, SaveError},
     cluster::{
         EtcdVersion,
+        application::Application,
         backup::BackupPolicy,
         etcd::{Baseline, Source},
         kubeadm,
     },
-    logic::{
-        spec::Application,
-        survey::{Facts, restrictions::PackageRestriction},
-    },
+    logic::survey::{Facts, restrictions::PackageRestriction},
     runtime::ssh::connect::RootAccess,
     ui::screen::{
         Effect, Job, Model, Msg, PageId, update,
@@ -93,16 +91,16 @@ fn every_purpose_but_the_lab_leaves_the_cluster_its_defaults() {
         (None, true),
         (None, false),
     ] {
-        let answers = saved(&mut model);
-        assert_eq!((answers.used_for, answers.is_lab), (used_for, is_lab));
+        let cluster = saved(&mut model).cluster;
+        assert_eq!((cluster.purpose.application(), cluster.purpose.is_lab()), (used_for, is_lab));
 
-        let settings = answers.etcd.settings.iter().map(|(flag, value)| format!("{flag}={value}"));
+        let settings = cluster.etcd.settings.iter().map(|(flag, value)| format!("{flag}={value}"));
         let metrics = (!is_lab).then_some("listen-metrics-urls=http://{address}:2381");
         assert_eq!(settings.collect::<Vec<_>>(), Vec::from_iter(metrics));
-        assert_eq!(answers.etcd.baseline, if is_lab { Baseline::Handout } else { Baseline::Safe });
-        assert_eq!(answers.etcd.backup_in_file(), None);
-        assert_eq!(answers.etcd.version, (!is_lab).then_some(kubeadm::RECOMMENDED));
-        assert_eq!(answers.etcd.backup, (!is_lab).then(BackupPolicy::default));
+        assert_eq!(cluster.etcd.baseline, if is_lab { Baseline::Handout } else { Baseline::Safe });
+        assert_eq!(cluster.backup.in_file(), None);
+        assert_eq!(cluster.etcd.version, (!is_lab).then_some(kubeadm::RECOMMENDED));
+        assert_eq!(cluster.backup.policy, (!is_lab).then(BackupPolicy::default));
         key(&mut model, Down);
     }
 }
@@ -117,15 +115,15 @@ fn every_letter_is_text_and_enter_moves_to_the_next_setting() {
         .filter(|effect| matches!(effect, Effect::Job(Job::Wizard(WizardJob::TryLogin(_)))));
     assert_eq!(surveys.count(), 5, "the new data directory may have data");
 
-    let NewCluster { cluster, etcd, folder, .. } = saved(&mut model);
+    let NewCluster { cluster, folder, .. } = saved(&mut model);
     assert_eq!(
         [cluster.name.as_str(), &folder, cluster.token.as_str()],
         ["qa-etcd", "./qa-etcd", "random1"]
     );
     assert_eq!(cluster.data_dir.to_str(), Some("/data"));
-    assert_eq!(etcd.version, Some(EtcdVersion::new(3, 5, 36)));
-    assert_eq!(etcd.source, Source::Mirror("https://mirror/{version}".to_owned()));
-    assert_eq!(etcd.backup.expect("a schedule").schedule, "weekly");
+    assert_eq!(cluster.etcd.version, Some(EtcdVersion::new(3, 5, 36)));
+    assert_eq!(cluster.etcd.source, Source::Mirror("https://mirror/{version}".to_owned()));
+    assert_eq!(cluster.backup.policy.expect("a schedule").schedule, "weekly");
 
     type_text(&mut model, "d");
     assert!(ui_text(&model).contains("token = \"random1\""), "{}", ui_text(&model));
@@ -138,8 +136,8 @@ fn typed_settings_outlive_every_purpose() {
     change(&mut model, Setting::Backups, "none");
     type_text(&mut model, "jjjjj");
     key(&mut model, Home);
-    let answers = saved(&mut model);
-    assert_eq!((answers.etcd.version, answers.etcd.backup), (None, None));
+    let cluster = saved(&mut model).cluster;
+    assert_eq!((cluster.etcd.version, cluster.backup.policy), (None, None));
 }
 
 #[track_caller]
@@ -194,10 +192,10 @@ fn a_machine_that_cannot_install_the_package_gets_a_release() {
         let mut model = etcd();
         key(&mut model, End);
         type_text(&mut model, "k");
-        assert_eq!(saved(&mut model).etcd.version, None);
+        assert_eq!(saved(&mut model).cluster.etcd.version, None);
 
         survey(&mut model, "198.18.30.33", facts);
-        assert_eq!(saved(&mut model).etcd.version, Some(kubeadm::RECOMMENDED));
+        assert_eq!(saved(&mut model).cluster.etcd.version, Some(kubeadm::RECOMMENDED));
         open(&mut model, Setting::Version);
         type_text(&mut model, "package\n");
         assert_error_below_focus(&model, "package", reason);

@@ -5,14 +5,16 @@
 
 use std::collections::BTreeSet;
 
-use quorate::logic::{
-    connect::{
-        ClientAccess, Connection,
-        client_status::{ClientStatus, Requirements},
+use quorate::{
+    cluster::application::Application,
+    logic::{
+        connect::{
+            ClientAccess, Connection,
+            client_status::{ClientStatus, Requirements},
+        },
+        findings::Diagnosis,
+        steps::Operation,
     },
-    findings::Diagnosis,
-    spec::Application,
-    steps::Operation,
 };
 
 use super::{

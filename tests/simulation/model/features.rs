@@ -72,12 +72,9 @@ pub(crate) fn survey(
     surveyed: &mut SurveyedNode,
 ) {
     let (features, machine) = (&world.features, &world.machines[node]);
-    let SurveyedNode { facts, inputs } = surveyed;
+    let facts = &mut surveyed.facts;
     facts.queries.refuses_local_certificates =
         Answer::Found(features.refuses(machine, operator.certificate));
-    if features.client_address.contains(&operator.settings_version) {
-        inputs.client_address = format!("10.8.{}.1", machine.address).parse().ok();
-    }
     if let Some(etcd) = facts.queries.running.found_mut() {
         etcd.access = features.access(machine, node);
     }

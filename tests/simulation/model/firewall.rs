@@ -6,13 +6,12 @@
 use std::{collections::BTreeSet, net::IpAddr};
 
 use quorate::{
-    cluster::{CLIENT_PORT, Cluster, MemberName, PEER_PORT},
+    cluster::{CLIENT_PORT, Cluster, MemberName, PEER_PORT, firewall::Network},
     logic::{
         findings::FindingId,
         plan::{Action, Plan},
         reconcile::costs,
         side_ports::METRICS_PORT,
-        spec::Network,
         steps::firewall::findings::left_over,
         survey::{
             Facts,
@@ -345,7 +344,7 @@ fn check_ways_in(world: &mut World, operator: &Operator) {
 
 /// Follows quorate's advice word for word, and then restarts every member.
 fn remove_old_addresses(world: &mut World, operator: &mut Operator) {
-    let cluster = operator.cluster();
+    let cluster = operator.cluster(world);
     let advice = left_over(&cluster, &operator.assess(world, &cluster).surveys);
     let advice = advice.map_or_default(|advice| advice.finding().remedy);
     world.record(|| format!("advice: {advice}"));

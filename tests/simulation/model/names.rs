@@ -9,7 +9,7 @@ use std::{
 };
 
 use quorate::{
-    cluster::{self, Cluster, ClusterId, EtcdVersion, Identity, Login, MemberId},
+    cluster::{self, Cluster, ClusterId, EtcdVersion, Identity, MemberId},
     event::observation::KnownMember,
     logic::steps::members::placeholder_url,
 };
@@ -34,7 +34,7 @@ pub(crate) const PLACEHOLDERS: std::ops::Range<Address> = 24..32;
 
 pub(crate) static SAMPLE: LazyLock<Cluster> = LazyLock::new(|| {
     let text = include_str!("../../../assets/cluster.toml");
-    cluster::file::read(text, Path::new("/lab"), None).unwrap().cluster
+    Cluster::parse(text, Path::new("/lab"), None).unwrap()
 });
 
 pub(crate) struct Host {
@@ -48,7 +48,7 @@ pub(crate) fn host(address: Address) -> &'static Host {
         let host = |number| {
             let address: cluster::Address = format!("10.0.{number}.1").parse().unwrap();
             let name = format!("n{number}").parse().unwrap();
-            let member = cluster::Member { name, address, login: Login::default(), ssh_host: None };
+            let member = cluster::Member::new(name, address);
             Host { member, peer_url: address.peer_url(), client_url: address.client_url() }
         };
         (0..PLACEHOLDERS.end).map(host).collect()

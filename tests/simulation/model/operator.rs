@@ -3,7 +3,11 @@
 use std::collections::BTreeMap;
 
 use quorate::{
-    cluster::{Cluster, Digest, MemberName},
+    cluster::{
+        Cluster, Digest, MemberName,
+        backup::{BackupPolicy, Backups},
+        firewall::FirewallPolicy,
+    },
     logic::{
         connect::client_status::ClientStatus,
         findings::Diagnosis,
@@ -11,7 +15,6 @@ use quorate::{
         plan::{Action, Change, ChangeKind, Decision, Plan, Reason, Reconciler, Round, Rules},
         reconcile::{self, Advice, Approval, Assessment, Inputs, KnownCluster, assignments},
         record::change::PlannedChange,
-        spec::FirewallPolicy,
         steps::{Assignment, Operation, Request, SurveyedNode},
     },
 };
@@ -199,12 +202,26 @@ impl Operator {
         ended
     }
 
-    pub(crate) fn cluster(&self) -> Cluster {
-        Cluster { data_dir: names::data_dir(self.data_dir), ..names::cluster(&self.file) }
+    pub(crate) fn cluster(&self, world: &World) -> Cluster {
+        let policy = |keep| BackupPolicy { keep, keeps_week: false, ..BackupPolicy::default() };
+        let mut cluster = Cluster {
+            data_dir: names::data_dir(self.data_dir),
+            backup: Backups::from_file(self.keep.map(policy)),
+            firewall: self.firewall.clone(),
+            ..names::cluster(&self.file)
+        };
+        if world.features.client_address.contains(&self.settings_version) {
+            for (member, address) in cluster.members.iter_mut().zip(&self.file) {
+                let own =
+                    world.machine(*address).map_or(*address, |node| world.machines[node].address);
+                member.client_address = format!("10.8.{own}.1").parse().ok();
+            }
+        }
+        cluster
     }
 
     fn advice(&self, world: &mut World, ended: RunOutcome) -> String {
-        let (cluster, digest) = (&self.cluster(), &self.digest());
+        let (cluster, digest) = (&self.cluster(world), &self.digest());
         let finished = self.report.finished.clone();
         let advice = Advice { cluster: cluster.name.as_str(), request: &self.request, finished };
         let (RunOutcome::Blocked(reason) | RunOutcome::Refused(reason)) = ended else {
@@ -220,7 +237,7 @@ impl Operator {
 
     /// Calls the product in the same order as `engine/coordinator/reconcile.rs`.
     fn run(&mut self, world: &mut World) -> Result<RunOutcome, RunOutcome> {
-        let cluster = &self.cluster();
+        let cluster = &self.cluster(world);
         let (mut view, plan) = self.review(world, cluster);
         if let Some(reason) = plan.refusal() {
             return Err(RunOutcome::Refused(reason));
@@ -337,7 +354,6 @@ impl Operator {
         let (known, now_unix) = (known.as_ref(), world.now_unix);
         Inputs {
             cluster,
-            firewall: self.firewall.as_ref(),
             applications: &self.applications,
             request,
             known,

@@ -64,12 +64,6 @@ impl Operator {
             etcd.settings.insert(METRICS_FLAG.into(), METRICS_URL.into());
         }
         features::configure(world, self, &mut etcd);
-        etcd.backup = self.keep.map(|keep| {
-            let mut policy = BackupPolicy::default();
-            policy.keep = keep;
-            policy.keeps_week = false;
-            policy
-        });
         let (etcd, request) = (Arc::new(etcd), Arc::new(self.request.clone()));
         let (mut reached, mut unreachable) = (Vec::new(), Vec::new());
         for (member, address) in cluster.members.iter().zip(&self.file) {
@@ -95,7 +89,12 @@ impl Operator {
                     Answer::Found(others.filter_map(|other| status(world, other)).collect());
             }
             let request = Arc::clone(&request);
-            let inputs = NodeInputs { etcd: Arc::clone(&etcd), request, ..NodeInputs::default() };
+            let inputs = NodeInputs {
+                etcd: Arc::clone(&etcd),
+                backup: cluster.backup.clone(),
+                request,
+                ..NodeInputs::default()
+            };
             let mut surveyed = SurveyedNode { facts, inputs };
             features::survey(world, self, node, &mut surveyed);
             all.insert(name, surveyed);

@@ -2,6 +2,7 @@
 
 use super::{decisions::install, *};
 use crate::{
+    cluster::firewall::FirewallPolicy,
     event::Finding,
     logic::{
         findings::Diagnosis,
@@ -66,7 +67,7 @@ fn cost(world: &mut World) -> Option<Finding> {
 
 fn name_clients(world: &mut World, clients: &[&str]) {
     let clients = clients.iter().map(|client| client.parse().unwrap()).collect();
-    world.firewall = Some(FirewallPolicy { clients, ..FirewallPolicy::default() });
+    world.cluster.firewall = Some(FirewallPolicy { clients, ..FirewallPolicy::default() });
 }
 
 fn lines(world: &mut World) -> Vec<String> {
@@ -148,7 +149,7 @@ fn a_file_that_is_refused_opens_no_firewall() {
 fn a_metrics_address_gets_only_the_metrics_port() {
     let mut world = serving(|w| turn_on(w, &ALL, &[]));
     let metrics = ["10.0.6.9".parse().unwrap()].into();
-    world.firewall = Some(FirewallPolicy { metrics, ..FirewallPolicy::default() });
+    world.cluster.firewall = Some(FirewallPolicy { metrics, ..FirewallPolicy::default() });
     assert_eq!(world.changes(), []);
     assert_eq!(preflight(&mut world)[0].id, "no-metrics-port");
 
@@ -159,7 +160,7 @@ fn a_metrics_address_gets_only_the_metrics_port() {
     assert_eq!(preflight(&mut world), []);
     assert!(lines(&mut world)[0].ends_with(": changes ufw; opens 9379 to 10.0.6.9"));
 
-    world.firewall = Some(FirewallPolicy::default());
+    world.cluster.firewall = Some(FirewallPolicy::default());
     assert_eq!(world.changes(), [], "the port alone opens nothing");
     first_has(&mut world, "ufw", &["rule ufw 10.0.6.9 9379"]);
     assert!(cost(&mut world).unwrap().remedy.contains(r#"`metrics = ["10.0.6.9"]`"#));
@@ -287,8 +288,7 @@ fn clients_are_admitted_in_the_zone_of_the_client_address_too() {
     let mut world = serving(|w| name_clients(w, &["10.0.6.7"]));
     let others = ["other runtime:dmz 10.0.6.1", "other runtime:external 192.0.2.1"];
     first_has(&mut world, "runtime:public", &others);
-    let first = world.surveys.values_mut().next().unwrap();
-    first.inputs.client_address = "10.0.6.1".parse().ok();
+    world.cluster.members[0].client_address = "10.0.6.1".parse().ok();
     let line = lines(&mut world).remove(0);
     assert!(line.ends_with("firewalld (zones dmz and public); opens 2379 to 10.0.6.7"), "{line}");
 }

@@ -2,6 +2,7 @@
 
 use super::{firewall::turn_on, *};
 use crate::{
+    cluster::firewall::FirewallPolicy,
     event::{Step, TaskId},
     logic::{
         plan::{Firewalls, Lock, MemberEntry, MemberReport, Node, Settings},
@@ -103,7 +104,7 @@ pub(super) fn serve_old_data(w: &mut World) {
 
 fn stale_client(w: &mut World) {
     turn_on(w, &[], &["10.0.0.1"]);
-    w.firewall = Some(FirewallPolicy::default());
+    w.cluster.firewall = Some(FirewallPolicy::default());
 }
 
 fn leaving_member(w: &mut World) {

@@ -20,9 +20,7 @@ pub(in crate::logic::reconcile) fn of_plan(
     }
 
     let size = assessment.db_bytes.map_or_else(|| "the database".to_owned(), bytes);
-    let url = |member: &Member| {
-        assessment.client_addresses.get(&member.name).unwrap_or(&member.address).client_url()
-    };
+    let url = |member: &Member| member.address_for_clients().client_url();
     let urls: Vec<_> = cluster.members.iter().map(url).collect();
     let evidence = vec![
         format!("Outage: about ten seconds, plus copying {size} here and to each node"),

@@ -65,7 +65,7 @@ pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
 
     resources.extend(firewall::task(node).map(|task| open_firewall(&task, node)));
     resources.extend([service(), mark_joined(node)]);
-    let policy = node.inputs.etcd.backup.as_ref();
+    let policy = node.inputs.backup.policy.as_ref();
     let timer = policy.map(|policy| schedule::install(node, policy, schedule::Delivery::ByUser));
     resources.extend(timer.as_ref().map(schedule_backups));
     resources

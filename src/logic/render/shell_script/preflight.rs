@@ -40,7 +40,7 @@ fn check_addresses(node: &NodeContext<'_>) -> String {
     let check = |script: ScriptBuilder, address| {
         script.var("address", address).include(include_str!("check_address.sh"))
     };
-    let addresses = [node.member.address].into_iter().chain(node.inputs.client_address);
+    let addresses = [node.member.address].into_iter().chain(node.member.client_address);
     addresses.fold(Script::builder(), check).into()
 }
 

@@ -41,7 +41,6 @@ fn node_files(key: &Path) -> NodeFiles {
         certificates: std::sync::Arc::default(),
         etcd: std::sync::Arc::default(),
         archives: None,
-        client_address: None,
         client: None,
         root_user: None,
         folder_keys: std::sync::Arc::default(),

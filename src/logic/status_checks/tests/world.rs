@@ -8,13 +8,15 @@ use std::{
 use itertools::Itertools;
 
 use crate::{
-    cluster::{Cluster, ClusterId, Digest, Member, MemberId, MemberName, etcd::variable},
+    cluster::{
+        Cluster, ClusterId, Digest, Member, MemberId, MemberName, application::Application,
+        etcd::variable,
+    },
     event::observation::{KnownMember, MemberSeen},
     logic::{
         connect::{client_status::ClientStatus, members_ca::MembersCa},
         findings::{Findings, Occasion, decide},
         reconcile::folder_age::{FolderVersion, LastRun},
-        spec::{Application, Spec},
         status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
         status_checks::{
             Observed, members,
@@ -105,8 +107,8 @@ impl File {
         )
     }
 
-    fn spec(&self) -> Spec {
-        Spec::parse(&self.text(), Path::new("/prod"), None).unwrap()
+    fn cluster(&self) -> Cluster {
+        Cluster::parse(&self.text(), Path::new("/prod"), None).unwrap()
     }
 
     fn digest(&self) -> Digest {
@@ -170,7 +172,7 @@ impl Node {
 
     /// The output of `print_values` on the node with this number.
     fn values(&self, n: u8) -> String {
-        let cluster = self.applied.spec().cluster;
+        let cluster = self.applied.cluster();
         let generated = env_file::settings(&cluster, cluster.member(&name(n)).unwrap());
         let mut settings: BTreeMap<_, _> =
             generated.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
@@ -333,9 +335,9 @@ impl World {
 
     /// Runs `status` on the monitoring host.
     pub(super) fn status(&self, login: Login) -> Outcome {
-        let spec = self.copy.spec();
-        let (polled, status) = self.poll(&spec.cluster, login);
-        let in_file = spec.cluster.members.iter().map(|member| &member.name);
+        let cluster = self.copy.cluster();
+        let (polled, status) = self.poll(&cluster, login);
+        let in_file = cluster.members.iter();
         let served = status.answers().map(|seen| ServedCertificate {
             member: seen.node.clone(),
             end_unix: self.days_left * DAY,
@@ -345,10 +347,10 @@ impl World {
         });
 
         let observed = Observed {
-            spec: &spec,
+            cluster: &cluster,
             polled: &polled,
             node_files: &in_file
-                .map(|name| (name.clone(), NodeFiles::for_member(&spec, name)))
+                .map(|member| (member.name.clone(), NodeFiles::for_member(&cluster, member)))
                 .collect(),
             folder: &self.folder_version(),
             applications: &[ClientStatus::up_to_date(Application::Patroni)],

@@ -173,8 +173,6 @@ pub fn highest_revision(surveys: &Surveys, clusters: &[ClusterId]) -> Option<u64
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use super::*;
     use crate::{
         cluster::{Digest, MemberId},
@@ -187,7 +185,7 @@ mod tests {
     const LEGACY: u64 = 1_799_996_400_000_000;
 
     fn restored_revision(facts: Facts, snapshot_revision: u64) -> u64 {
-        let node = SurveyedNode::new(facts, &Arc::default());
+        let node = SurveyedNode::from(facts);
         let digest = Digest::of(b"");
         let file = LocalFile { path: "a.db".into(), name: String::new(), bytes: 1, digest };
         let revision = snapshot_revision;

@@ -2,7 +2,7 @@
 
 use super::{compare, shell, status::Scope};
 use crate::{
-    cluster::{Cluster, Etcd, Member, backup::DEFAULT_DIR},
+    cluster::{Cluster, Member, backup::DEFAULT_DIR},
     event::Step,
     logic::{
         script::{Script, Task, layout::BACKUP_LEDGER, move_aside::TIMESTAMP, quote, task_name},
@@ -22,7 +22,7 @@ const SEND_FILE: &str = "exec 8>&- 3<\"$file\"; send\n";
 
 /// The start of a backup's path. It names the member, because nodes may share the directory.
 pub(super) fn prefix(node: &NodeContext<'_>) -> String {
-    format!("{}/{}_{}_", shell::backup_dir(&node.inputs.etcd), node.cluster.name, node.member.name)
+    format!("{}/{}_{}_", node.cluster.backup.dir(), node.cluster.name, node.member.name)
 }
 
 /// The path of a new backup. The node's shell fills in the time.
@@ -50,7 +50,7 @@ pub fn before_upgrade(node: &NodeContext<'_>) -> Task {
 }
 
 /// Writes a snapshot to standard output.
-pub fn stream(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
+pub fn stream(cluster: &Cluster, facts: &Facts) -> Script {
     let save = if facts.runs_on_deleted_data() {
         [include_str!("stream_deleted.sh"), SEND_FILE].concat()
     } else if facts.running().is_some() {
@@ -58,7 +58,7 @@ pub fn stream(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
     } else {
         ["copy_database \"$file\"\n", SEND_FILE].concat()
     };
-    with_scratch_file(cluster, etcd, facts, &(send_function() + &save))
+    with_scratch_file(cluster, facts, &(send_function() + &save))
 }
 
 fn send_function() -> String {
@@ -68,11 +68,11 @@ fn send_function() -> String {
 
 /// Prints the revision of a member that serves no clients. Reads a copy of the database, because
 /// etcd may have locked the original.
-pub fn read_revision(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
-    with_scratch_file(cluster, etcd, facts, "cp \"$db\" \"$file\" && revision_of \"$file\"\n")
+pub fn read_revision(cluster: &Cluster, facts: &Facts) -> Script {
+    with_scratch_file(cluster, facts, "cp \"$db\" \"$file\" && revision_of \"$file\"\n")
 }
 
-fn with_scratch_file(cluster: &Cluster, etcd: &Etcd, facts: &Facts, commands: &str) -> Script {
+fn with_scratch_file(cluster: &Cluster, facts: &Facts, commands: &str) -> Script {
     let mut script = Script::builder().include(shell::for_process(cluster, facts, ""));
     if let Some(process) = &facts.process
         && facts.runs_on_deleted_data()
@@ -80,7 +80,7 @@ fn with_scratch_file(cluster: &Cluster, etcd: &Etcd, facts: &Facts, commands: &s
         script = script.var("pid", process.pid).include(include_str!("deleted_database.sh"));
     }
     script
-        .var("dir", shell::backup_dir(etcd))
+        .var("dir", cluster.backup.dir())
         .include(include_str!("scratch_file.sh"))
         .include(commands)
         .build()
@@ -89,11 +89,11 @@ fn with_scratch_file(cluster: &Cluster, etcd: &Etcd, facts: &Facts, commands: &s
 
 /// Verifies and prints a node's backups, for
 /// [`BackupEntry::parse_list`](super::status::BackupEntry::parse_list).
-pub fn list(cluster: &Cluster, etcd: &Etcd, member: &Member, scope: Scope) -> Script {
+pub fn list(cluster: &Cluster, member: &Member, scope: Scope) -> Script {
     let cluster_prefix = format!("{}_", cluster.name);
     let member_prefix = format!("{}_{}_", cluster.name, member.name);
     Script::builder()
-        .var("dir", shell::backup_dir(etcd))
+        .var("dir", cluster.backup.dir())
         .var("default_dir", DEFAULT_DIR)
         .var("stem", if scope == Scope::All { &cluster_prefix } else { &member_prefix })
         .var("own", member_prefix)

@@ -42,7 +42,7 @@ pub fn read_state() -> Script {
 
 /// Installs the timer, or removes one that the cluster file no longer has.
 pub fn task(node: &NodeContext<'_>) -> Option<Task> {
-    match &node.inputs.etcd.backup {
+    match &node.inputs.backup.policy {
         Some(policy) => Some(install(node, policy, Delivery::Inline)),
         None => node.facts.backup_timer.is_some().then(|| remove(Step::Configure)),
     }

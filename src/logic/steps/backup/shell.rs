@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::compare::COMPARE;
 use crate::{
-    cluster::{Cluster, Etcd, backup::DEFAULT_DIR},
+    cluster::Cluster,
     logic::{
         script::{
             LOGGED_IN, Script,
@@ -30,10 +30,6 @@ const CMP: &str = include_str!("cmp.sh");
 /// machine.
 pub(crate) fn timeout(db_bytes: Option<u64>) -> Duration {
     db_bytes.map_or(Duration::from_hours(4), |bytes| Duration::from_secs(900 + 2 * (bytes >> 20)))
-}
-
-pub(in crate::logic::steps) fn backup_dir(etcd: &Etcd) -> &str {
-    etcd.backup.as_ref().map_or(DEFAULT_DIR, |policy| &policy.dir)
 }
 
 /// The functions for a member with quorate's files. `fail` prints `failure` before its reason.

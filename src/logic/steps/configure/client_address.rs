@@ -97,10 +97,10 @@ mod tests {
     fn urls_after(mut facts: Facts, addresses: &[Option<&str>]) -> [String; 2] {
         let cluster = lab();
         let files = NodeFiles::placeholder("key".into(), Arc::default());
-        let member = &cluster.members[0];
+        let inputs = NodeInputs::default();
         for address in addresses {
             let client_address = address.map(|address| address.parse().unwrap());
-            let inputs = NodeInputs { client_address, ..NodeInputs::default() };
+            let member = &crate::cluster::Member { client_address, ..cluster.members[0].clone() };
             let write = |facts: &Facts| {
                 let node = NodeContext {
                     cluster: &cluster,

@@ -173,7 +173,7 @@ fn generated_settings(
     let mut entries: Vec<Setting> =
         settings(cluster, member).into_iter().map(|(key, value)| (key.into(), value)).collect();
     entries = with_overrides(entries, kept::of_member(member, facts, inputs));
-    entries = with_keys_of_file(entries, inputs);
+    entries = with_keys_of_file(entries, member, inputs);
 
     let running = inputs.existing.as_ref().and_then(|existing| existing.members.as_ref());
     let joins = facts.data.is_none() || inputs.foreign_data(cluster, facts).is_some();
@@ -184,8 +184,12 @@ fn generated_settings(
 }
 
 /// Applies the keys of the cluster file that change generated settings.
-fn with_keys_of_file(mut entries: Vec<Setting>, inputs: &NodeInputs) -> Vec<Setting> {
-    if let Some(address) = inputs.client_address {
+fn with_keys_of_file(
+    mut entries: Vec<Setting>,
+    member: &Member,
+    inputs: &NodeInputs,
+) -> Vec<Setting> {
+    if let Some(address) = member.client_address {
         for (key, value) in &mut entries {
             client_address::apply(address, key, value);
         }
@@ -208,7 +212,7 @@ pub fn unplanned_settings(
         let actual = on_node.get(key.as_ref()).map(|actual| normalize(key, actual));
         !is_bootstrap_setting(key) && actual != Some(normalize(key, value))
     };
-    with_keys_of_file(base.collect(), inputs).into_iter().filter(differs).collect()
+    with_keys_of_file(base.collect(), member, inputs).into_iter().filter(differs).collect()
 }
 
 /// The bootstrap settings with which `member` joins a running cluster of `members`.

@@ -43,12 +43,12 @@ pub(crate) fn of_member(member: &Member, facts: &Facts, inputs: &NodeInputs) -> 
     if let Some(urls) = kept.get_mut(LISTEN) {
         // quorate added the listen URL for the old `client_address`, so it removes that URL when
         // the address changes.
-        let old = client_address::on_node(facts).filter(|old| Some(*old) != inputs.client_address);
+        let old = client_address::on_node(facts).filter(|old| Some(*old) != member.client_address);
         let old = old.map(Address::client_url);
         let others: Vec<_> = urls.split(',').filter(|url| Some(*url) != old.as_deref()).collect();
         *urls = with_own_listener(&others.join(","), member.address);
     }
-    if inputs.client_address.is_some() {
+    if member.client_address.is_some() {
         kept.remove(ADVERTISE);
     }
     kept

@@ -89,13 +89,8 @@ impl FirewallPlan {
     }
 
     /// `listed` is the member list of the existing cluster, if there is one.
-    pub fn new(
-        cluster: &Cluster,
-        policy: Option<&FirewallPolicy>,
-        surveys: &Surveys,
-        listed: &[KnownMember],
-        rules: Rules,
-    ) -> Self {
+    pub fn new(cluster: &Cluster, surveys: &Surveys, listed: &[KnownMember], rules: Rules) -> Self {
+        let policy = cluster.firewall.as_ref();
         let port = surveys.values().find_map(|node| metrics_port(&node.inputs.etcd));
         let port = port.filter(|port| ![CLIENT_PORT, PEER_PORT].contains(port));
         let members = cluster.members.iter().map(|member| member_rule(member.address.ip()));
@@ -292,7 +287,7 @@ impl<'a> NodeFirewall<'a> {
 
 impl NodeNeeds {
     fn new(member: &Member, node: &SurveyedNode, surveys: &Surveys) -> Self {
-        let client_address = node.inputs.client_address.map(Address::ip);
+        let client_address = member.client_address.map(Address::ip);
         let mut needs = Self { client_address, ..Self::default() };
         let Some(firewall) = &node.facts.firewall else { return needs };
 

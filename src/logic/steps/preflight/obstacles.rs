@@ -123,7 +123,7 @@ fn gets_new_unit(node: &NodeContext<'_>) -> bool {
 fn check_overrides<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Diagnosis> + 'a {
     let member = node.member;
     let mut wanted = env_file::settings(node.cluster, node.member);
-    if let Some(address) = node.inputs.client_address {
+    if let Some(address) = node.member.client_address {
         for (key, value) in &mut wanted {
             client_address::apply(address, key, value);
         }

@@ -434,7 +434,7 @@ fn known_cluster(seen: &MemberSeen, overview: &Overview, config: &RunConfig) -> 
         defaults: assessment.defaults.settings.clone(),
         // The surveys of a setup are older than its timers.
         has_default_backups: previous.map_or_else(
-            || surveys.values().any(|node| node.inputs.etcd.has_default_backups()),
+            || surveys.values().any(|node| node.inputs.backup.is_default()),
             |lock| lock.has_default_backups,
         ),
         file: Some(FileVersion::with_newest_serial(overview.inputs(config), surveys)),

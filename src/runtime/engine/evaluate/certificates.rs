@@ -123,7 +123,7 @@ fn ca_expiry(config: &RunConfig, bundles: &[MemberBundle<'_>]) -> Option<Diagnos
 
 /// `up` adds the names by itself if it has the CA's key, so it gets here only without the key.
 fn missing_extra_names(config: &RunConfig) -> Option<Diagnosis> {
-    let wanted = &config.vault.spec().extra_names;
+    let wanted = &config.cluster.extra_names;
     let files = config.vault.node_files().values();
     let missing = files.flat_map(|files| extra_names::missing_in(files.cert.as_bytes(), wanted));
     let names: Vec<_> = missing.collect::<BTreeSet<_>>().iter().map(ToString::to_string).collect();

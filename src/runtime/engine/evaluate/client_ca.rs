@@ -43,13 +43,13 @@ pub fn undecided(vault: &Vault) -> Option<Diagnosis> {
     if !vault.has_shared_ca() || etcd.names_client_ca() || etcd.baseline == Baseline::Handout {
         return None;
     }
-    let folder = vault.spec().cluster.tls.ca.parent()?.to_string_lossy();
+    let folder = vault.cluster().tls.ca.parent()?.to_string_lossy();
     let values = values!(ca = ca_name(vault), file = CLIENT_CA_FILE, folder = quote(&folder));
     Some(found(Key::CLIENT_CA_UNDECIDED, None, values))
 }
 
 fn ca_name(vault: &Vault) -> String {
-    let name = vault.spec().cluster.tls.ca.file_name().unwrap_or_default();
+    let name = vault.cluster().tls.ca.file_name().unwrap_or_default();
     name.to_string_lossy().into_owned()
 }
 

@@ -48,5 +48,5 @@ pub(super) fn leaves_peer_port_open(config: &RunConfig) -> bool {
 }
 
 pub(super) fn never_compacts(config: &RunConfig) -> bool {
-    config.vault.spec().is_lab
+    config.cluster.purpose.is_lab()
 }

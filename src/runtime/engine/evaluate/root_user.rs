@@ -81,7 +81,7 @@ fn restored_without_root(config: &RunConfig) -> Option<Diagnosis> {
         return None;
     }
 
-    let key = if config.vault.etcd().backup.is_some() {
+    let key = if config.cluster.backup.policy.is_some() {
         Key::RESTORED_WITHOUT_ROOT_SCHEDULED
     } else {
         Key::RESTORED_WITHOUT_ROOT

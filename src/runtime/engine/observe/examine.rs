@@ -167,13 +167,13 @@ impl Examination<'_> {
 
     /// A default must not block a run, so backups that could not log in to etcd wait for a later one.
     fn postpone_backups_without_login(&self, facts: &mut Facts, inputs: &mut NodeInputs) {
-        if inputs.etcd.backup.is_none()
+        if inputs.backup.policy.is_none()
             || reconcile::missing_backup_login(facts, self.files).is_none()
         {
             return;
         }
         inputs.postpone_default_backups(facts);
-        if inputs.etcd.backup.is_none()
+        if inputs.backup.policy.is_none()
             && let Some(drift) = facts.queries.drift.found_mut()
         {
             drift.retain(|task, _| task.name != task_name::BACKUP_SCHEDULE);

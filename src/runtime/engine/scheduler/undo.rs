@@ -33,7 +33,11 @@ impl RunProgress {
         }
 
         // No undo script depends on the facts.
-        let assumed = SurveyedNode::new(Facts::assumed(Release::Bookworm), &files.etcd);
+        let assumed = SurveyedNode::new(
+            Facts::assumed(Release::Bookworm),
+            &files.etcd,
+            &config.cluster.backup,
+        );
         let surveyed = progress.surveyed.as_ref().unwrap_or(&assumed);
         let context = NodeContext::new(&config.cluster, member, files, surveyed);
         // A node can be at Install before apt knows the packages, and removing them would fail.

@@ -142,7 +142,7 @@ impl StatusReader {
         let Endpoint { address, name, .. } =
             Endpoint::listed(member, Port::Client, self.vault.listed_members());
         let listener = self.vault.client_listeners().remove(&member.name);
-        let ip = listener.unwrap_or_else(|| self.vault.spec().client_address(member).ip());
+        let ip = listener.unwrap_or_else(|| member.address_for_clients().ip());
         let answer = |version, authentication| Answer {
             member: member.name.clone(),
             version,

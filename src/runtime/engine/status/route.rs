@@ -195,9 +195,8 @@ impl StatusReader {
         }
         let has_firewall = is_same_route && direct.reach == Reach::Unreachable;
         let reach = if has_firewall {
-            let spec = self.vault.spec();
             let source = source_address(self.client_address(member));
-            Reach::through_firewall(&spec.cluster, spec.firewall.as_ref(), source)
+            Reach::through_firewall(self.vault.cluster(), source)
         } else {
             Reach::Ssh
         };

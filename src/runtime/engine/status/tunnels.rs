@@ -207,10 +207,8 @@ mod tests {
 
     use super::*;
     use crate::{
-        logic::{
-            findings::{Key, found, values},
-            spec::Spec,
-        },
+        cluster::Cluster,
+        logic::findings::{Key, found, values},
         runtime::{
             engine::connector::{ConnectFailure, Connection},
             ssh::{
@@ -245,7 +243,7 @@ mod tests {
 
     fn member() -> Member {
         let text = include_str!("../../../../assets/cluster.toml");
-        Spec::parse(text, "/".as_ref(), None).unwrap().cluster.members[0].clone()
+        Cluster::parse(text, "/".as_ref(), None).unwrap().members[0].clone()
     }
 
     #[test]

@@ -8,12 +8,11 @@ use std::{
 };
 
 use crate::{
-    cluster::{Etcd, Member, MemberName, file::tests::lab},
+    cluster::{Member, MemberName, file::tests::lab},
     event::{Ended, Intent, RunEvent, Step, StepOutcome, state::NodeState},
     logic::{
         machine_kind::MachineKind,
         run_view::RunView,
-        spec::Spec,
         steps::{NodeContext, NodeInputs, setup_tasks},
         survey::Facts,
         training::manual::{self, Assistance, ShellUser},
@@ -153,7 +152,7 @@ pub(crate) fn config(dir: &std::path::Path) -> RunConfig {
     set.write_set(dir).unwrap();
 
     RunConfig {
-        vault: Arc::new(Vault::open(&Spec::new(cluster.clone(), Etcd::default())).unwrap()),
+        vault: Arc::new(Vault::open(&cluster).unwrap()),
         argument: cluster.name.to_string(),
         cluster: Arc::new(cluster),
         intent: Intent::Up,

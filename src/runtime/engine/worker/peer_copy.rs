@@ -34,8 +34,7 @@ impl Worker {
 
         let Some(host) = self.host.as_mut() else { return };
         let cluster = &self.config.cluster;
-        let etcd = self.config.vault.etcd();
-        if let Ok(Ok(facts)) = observe::survey(host.as_mut(), cluster, &self.member, etcd) {
+        if let Ok(Ok(facts)) = observe::survey(host.as_mut(), cluster, &self.member) {
             let node = self.member.name.clone();
             // The channel closes only during shutdown.
             let _ = self.reports.send(Message::Resurveyed(node, Box::new(facts), resolved));

@@ -60,8 +60,8 @@ fn try_run(
             let dir = parse_path(&folder);
             match existing_cluster(&dir) {
                 Ok(None) => {}
-                Ok(Some(LoadedCluster { spec, file, .. })) => {
-                    return Ok(ImportReport::Exists { name: spec.cluster.name.clone(), file });
+                Ok(Some(LoadedCluster { cluster, file, .. })) => {
+                    return Ok(ImportReport::Exists { name: cluster.name.clone(), file });
                 }
                 Err(error) => return Ok(ImportReport::BadFolder(JobError::new(error))),
             }

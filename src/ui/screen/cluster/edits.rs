@@ -2,9 +2,8 @@
 
 use super::{Effect, Live};
 use crate::{
-    cluster::{Address, Login, MemberName},
+    cluster::{Address, Login, MemberName, application::Application},
     event::observation::KnownMember,
-    logic::spec::Application,
     ui::screen::{
         frame::{Context, Destination, JobError},
         run::widgets::member_table,

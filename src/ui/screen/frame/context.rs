@@ -265,7 +265,7 @@ impl Context {
 
     /// The schedule in this run's cluster file.
     pub(crate) fn backup_policy(&self) -> Option<&BackupPolicy> {
-        self.inputs.spec.as_ref()?.etcd.backup.as_ref()
+        self.inputs.cluster.as_ref()?.backup.policy.as_ref()
     }
 
     /// A path with `~` for the user's home directory.

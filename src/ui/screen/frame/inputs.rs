@@ -4,10 +4,9 @@ use std::{path::PathBuf, sync::Arc};
 
 use jiff::tz::Offset;
 
-use crate::logic::{
-    spec::{Application, Spec},
-    steps::Request,
-    training::course::Course,
+use crate::{
+    cluster::{Cluster, application::Application},
+    logic::{steps::Request, training::course::Course},
 };
 
 #[derive(Clone, Debug, Default)]
@@ -32,7 +31,7 @@ pub struct RunInputs {
     /// The run starts without waiting at its plan.
     pub is_approved: bool,
     /// The cluster file.
-    pub spec: Option<Spec>,
+    pub cluster: Option<Arc<Cluster>>,
     /// The application that the cluster file names.
     pub used_for: Option<Application>,
     /// The issuer of the members' certificates.

@@ -1,8 +1,7 @@
 //! Messages about whether kubeadm accepts an etcd version.
 
 use crate::{
-    cluster::{EtcdVersion, kubeadm},
-    logic::spec::Application,
+    cluster::{EtcdVersion, application::Application, kubeadm},
     ui::screen::frame::Context,
 };
 

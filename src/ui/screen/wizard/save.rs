@@ -6,7 +6,7 @@ use super::{
     Answers, Effect, Outcome, WizardDialog, WizardJob,
     answers::{
         certificates, clients,
-        etcd::{self, Setting, purpose, reject},
+        etcd::{self, Setting, reject},
     },
     order,
 };
@@ -45,20 +45,14 @@ pub(crate) fn describe_saving(answers: &Answers) -> String {
 
 /// All answers, or the first validation error.
 fn new_cluster(answers: &Answers) -> Result<NewCluster, String> {
-    let cluster = etcd::cluster(answers)?;
-    let etcd = answers.etcd.etcd()?;
+    let cluster = etcd::cluster_file(answers)?;
     let source = certificates::source(answers)?;
-    let firewall = clients::policy(answers)?;
+    clients::policy(answers)?;
 
-    let state = &answers.etcd;
     Ok(NewCluster {
         has_members: etcd::has_members(answers),
         cluster,
-        etcd,
-        used_for: purpose::current(state),
-        is_lab: purpose::is_lab(state),
-        firewall,
-        folder: state.folder().to_owned(),
+        folder: answers.etcd.folder().to_owned(),
         source,
     })
 }

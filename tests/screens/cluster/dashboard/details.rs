@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use quorate::{
+    cluster::application::Application,
     logic::{
         connect::{
             ClientAccess, Connection,
             client_status::{ClientStatus, Requirements},
         },
         record::Record,
-        spec::Application,
         status::Reach,
         steps::backup::status::{BackupStatus, NodeSchedule},
         survey::records::TimerState,

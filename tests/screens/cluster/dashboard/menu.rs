@@ -2,8 +2,8 @@
 
 use crossterm::event::KeyCode;
 use quorate::{
+    cluster::application::Application,
     event::{Ended, Intent},
-    logic::spec::Application,
     ui::screen::{
         Effect, Exit, JobResult, Msg, PageId, RunMode,
         cluster::{

@@ -178,10 +178,10 @@ mod tests {
     fn a_new_restriction_waits_until_the_nodes_have_certificates_that_pass_it() {
         let dir = tempfile::tempdir().unwrap();
         let mut config = config(dir.path());
-        let mut spec = config.vault.spec().clone();
-        Arc::make_mut(&mut spec.etcd).settings =
+        let mut cluster = config.vault.cluster().clone();
+        Arc::make_mut(&mut cluster.etcd).settings =
             [(PEER_NAME_FLAG.to_owned(), LOCALHOST.to_owned())].into();
-        config.vault = Arc::new(Vault::open(&spec).unwrap());
+        config.vault = Arc::new(Vault::open(&cluster).unwrap());
         assert!(finding(&config, &Surveys::new()).is_none() && all_have_peer_name(&config));
 
         for (name, is_in_force, is_refused) in
@@ -213,9 +213,10 @@ mod tests {
             ("peer-cert-allowed-hostname", "icc-etcd-2", false),
             ("client-cert-allowed-hostname", "db.test", true),
         ] {
-            let mut spec = config.vault.spec().clone();
-            Arc::make_mut(&mut spec.etcd).settings = [(flag.to_owned(), value.to_owned())].into();
-            config.vault = Arc::new(Vault::open(&spec).unwrap());
+            let mut cluster = config.vault.cluster().clone();
+            Arc::make_mut(&mut cluster.etcd).settings =
+                [(flag.to_owned(), value.to_owned())].into();
+            config.vault = Arc::new(Vault::open(&cluster).unwrap());
             assert_eq!(finding(&config, &Surveys::new()).is_some(), is_refused, "{flag} = {value}");
         }
     }

@@ -139,7 +139,7 @@ impl Form<Live> for Backups {
         );
         if cx.capabilities.edit {
             let schedule =
-                match cx.inputs.spec.as_ref().and_then(|spec| spec.etcd.expected_backup()) {
+                match cx.inputs.cluster.as_ref().and_then(|cluster| cluster.backup.expected()) {
                     Some(policy) => format!("{}, keeps {}", policy.schedule, policy.keep),
                     None => "none yet".to_owned(),
                 };

@@ -7,13 +7,13 @@ use ratatui::buffer::Buffer;
 
 use self::offer::Offer;
 use crate::{
+    cluster::application::Application,
     logic::{
         connect::{
             Client, ClientKey, Connection, outcome::Outcome, profile::Api,
             settings::split_at_commands,
         },
         findings::{FixKind, ManualStep},
-        spec::Application,
     },
     ui::screen::{
         cluster::{ClusterDialog, ClusterJob, Effect, Live, edits, fixes, live::applications},

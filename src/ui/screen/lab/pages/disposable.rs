@@ -22,7 +22,7 @@ impl Form<LabState> for Disposable {
     }
 
     fn activate(&mut self, cx: &mut Context, _: &mut LabState, (): &()) -> Vec<Effect> {
-        let name = cx.inputs.spec.as_ref().map(|spec| spec.cluster.name.to_string());
+        let name = cx.inputs.cluster.as_ref().map(|cluster| cluster.name.to_string());
         Vec::from_iter(name.map(|name| Effect::Ask(LabDialog::Disposable(name))))
     }
 
@@ -45,22 +45,22 @@ impl Page<LabState> for Disposable {
     }
 
     fn draw(&self, cx: &Context, _: &LabState, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        let Some(spec) = &cx.inputs.spec else { return };
+        let Some(cluster) = &cx.inputs.cluster else { return };
         let mut writer =
             Panel::new("Are these machines disposable?").active(true).draw(theme, parts.body, buf);
         let warning = format!(
             "The cluster file of {} says so. A course runs its scripts on them as root, stops their \
              members, and destroys their data.",
-            spec.cluster.name
+            cluster.name
         );
         writer.message(theme.warning(), &warning);
         writer.blank();
 
-        let members = &spec.cluster.members;
+        let members = &cluster.members;
         let column =
             members.iter().map(|member| member.name.as_str().len()).max().unwrap_or_default();
         for member in members {
-            let route = match (&member.ssh_host, &spec.jump) {
+            let route = match (&member.ssh_host, &cluster.jump) {
                 (Some(host), _) => format!(", as {host}"),
                 (None, Some(jump)) => format!(", through {jump}"),
                 (None, None) => String::new(),

@@ -11,20 +11,21 @@ pub use self::{
     machines::{
         Machine, SurveyState, SurveySummary, has_members, machines, package_version, warnings,
     },
-    purpose::Purpose,
     setting::Setting,
 };
-use super::certificates;
+use super::{certificates, clients};
+pub use crate::cluster::Purpose;
 use crate::{
     app::new_cluster::Source,
     cluster::{
-        self, Cluster, Identity, Member, backup::BackupPolicy, etcd::BackupOrigin, file::DATA_DIR,
+        self, Cluster, Identity, Member,
+        application::Application,
+        backup::{BackupPolicy, Backups},
+        etcd::Baseline,
+        file::DATA_DIR,
         releases,
     },
-    logic::{
-        side_ports::{METRICS_FLAG, METRICS_URL},
-        spec::Application,
-    },
+    logic::side_ports::{METRICS_FLAG, METRICS_URL},
     ui::screen::{
         frame::{Destination, PageId},
         kit::Field,
@@ -108,23 +109,27 @@ impl State {
         self.update_defaults();
     }
 
-    /// What the cluster file says about etcd and its backups, which leaves out all defaults. A source
-    /// folder stays as typed.
+    /// What the cluster file says about etcd, which leaves out all defaults. A source folder stays as
+    /// typed.
     ///
     /// # Errors
     /// Returns the first validation error, as a message for the user.
     pub fn etcd(&self) -> Result<cluster::Etcd, String> {
-        let backup = setting::parse_backups(self.text(Setting::Backups))?;
         let mut etcd = version::etcd(self)?;
         if purpose::is_lab(self) {
-            etcd.follow_handout();
+            etcd.baseline = Baseline::Handout;
         } else {
             etcd.settings.insert(METRICS_FLAG.to_owned(), METRICS_URL.to_owned());
         }
-        if backup != etcd.backup {
-            (etcd.backup, etcd.backup_origin) = (backup, BackupOrigin::File);
-        }
         Ok(etcd)
+    }
+
+    /// # Errors
+    /// If the schedule is invalid, a message for the user.
+    pub fn backups(&self) -> Result<Backups, String> {
+        let policy = setting::parse_backups(self.text(Setting::Backups))?;
+        let default = if purpose::is_lab(self) { Backups::default() } else { Backups::daily() };
+        Ok(if policy == default.policy { default } else { Backups::from_file(policy) })
     }
 
     /// Returns the default state, keeping the year in the proposed token.
@@ -165,7 +170,24 @@ impl State {
     }
 }
 
-/// The cluster that the answers describe.
+/// The cluster file that the answers describe, for the preview and for saving.
+///
+/// # Errors
+/// Returns the first validation error, as a message for the user.
+pub fn cluster_file(answers: &Answers) -> Result<Cluster, String> {
+    let cluster = cluster(answers)?;
+    Ok(Cluster {
+        purpose: answers.etcd.purpose,
+        backup: answers.etcd.backups()?,
+        etcd: answers.etcd.etcd()?.into(),
+        // The Clients page reports what is wrong with its addresses.
+        firewall: clients::policy(answers).ok().flatten(),
+        ..cluster
+    })
+}
+
+/// The part of [`cluster_file`] that IDs and certificates depend on. A mistake in another answer
+/// does not hide those.
 ///
 /// # Errors
 /// Returns the first validation error, as a message for the user.
@@ -182,16 +204,10 @@ pub fn cluster(answers: &Answers) -> Result<Cluster, String> {
     let source = certificates::source(answers).unwrap_or(Source::Generated);
     let members = members.into_iter().map(|(name, address)| {
         let target = answers.nodes.ssh_target(&name, answers.access.user());
-        Member { name, address, login: target.login, ssh_host: target.host }
+        Member { login: target.login, ssh_host: target.host, ..Member::new(name, address) }
     });
-    Ok(Cluster {
-        name,
-        token,
-        login,
-        tls: certificates::paths(&source),
-        data_dir,
-        members: members.collect(),
-    })
+    let tls = certificates::paths(&source);
+    Ok(Cluster { login, data_dir, ..Cluster::new(name, token, tls, members.collect()) })
 }
 
 /// The cluster's name, or "a cluster" if it has none yet.

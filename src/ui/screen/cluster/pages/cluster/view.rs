@@ -13,9 +13,9 @@ use super::{
     problem,
 };
 use crate::{
+    cluster::application::Application,
     logic::{
-        connect::Client, findings::FindingId, run_view::cluster::ClusterHealth, spec::Application,
-        status::Status,
+        connect::Client, findings::FindingId, run_view::cluster::ClusterHealth, status::Status,
     },
     ui::screen::{
         cluster::{

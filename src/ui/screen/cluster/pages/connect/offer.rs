@@ -1,10 +1,10 @@
 //! The change to the cluster that an application may need: a firewall rule, or a metrics port.
 
 use crate::{
+    cluster::{Cluster, application::Application},
     logic::{
         connect::profile::{Api, Profile},
         side_ports::{METRICS_PORT, metrics_port},
-        spec::{Application, Spec},
     },
     ui::screen::{
         cluster::{Live, edits::EditKind},
@@ -23,7 +23,7 @@ pub(super) struct Offer {
 }
 
 pub(super) fn has_metrics_port(cx: &Context) -> bool {
-    cx.inputs.spec.as_ref().is_some_and(|spec| metrics_port(&spec.etcd).is_some())
+    cx.inputs.cluster.as_ref().is_some_and(|cluster| metrics_port(&cluster.etcd).is_some())
 }
 
 fn reads_metrics(application: Application) -> bool {
@@ -36,11 +36,11 @@ impl Offer {
             return None;
         }
 
-        let spec = cx.inputs.spec.as_ref()?;
+        let cluster = cx.inputs.cluster.as_ref()?;
         if reads_metrics(application) && !has_metrics_port(cx) {
             Some(Self::metrics_port(application))
         } else {
-            Self::firewall_rule(live, spec, application)
+            Self::firewall_rule(live, cluster, application)
         }
     }
 
@@ -52,9 +52,9 @@ impl Offer {
         Self { edit: EditKind::Monitoring, label: "metrics port", text, is_advised: true }
     }
 
-    fn firewall_rule(live: &Live, spec: &Spec, application: Application) -> Option<Self> {
+    fn firewall_rule(live: &Live, cluster: &Cluster, application: Application) -> Option<Self> {
         let tools = live.firewalls.tools()?;
-        let policy = live.firewalls.policy(spec.firewall.as_ref()).ok()?;
+        let policy = live.firewalls.policy(cluster.firewall.as_ref()).ok()?;
         let (edit, sources) = if reads_metrics(application) {
             (EditKind::Monitoring, policy.metrics)
         } else {

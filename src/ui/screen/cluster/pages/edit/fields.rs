@@ -215,7 +215,7 @@ impl Fields {
 }
 
 fn suggestion(id: Control, cx: &Context, file: &ClusterFile) -> Option<String> {
-    let policy = || file.spec.etcd.backup.clone().unwrap_or_default();
+    let policy = || file.cluster.backup.policy.clone().unwrap_or_default();
     match id {
         Control::Version => {
             cx.version().and_then(EtcdVersion::next_release).map(|next| next.to_string())

@@ -9,15 +9,12 @@ use super::{
 use crate::{
     app::edits::ClusterFile,
     cluster::{
-        CLIENT_PORT,
+        CLIENT_PORT, Cluster,
         file::edit::{Edit, list_items},
         firewall::Network,
         url::Url,
     },
-    logic::{
-        side_ports::{METRICS_FLAG, METRICS_PORT, METRICS_URL, metrics_port},
-        spec::Spec,
-    },
+    logic::side_ports::{METRICS_FLAG, METRICS_PORT, METRICS_URL, metrics_port},
     ui::screen::{cluster::Live, frame::addresses},
 };
 
@@ -34,7 +31,8 @@ pub(super) fn edit(
     live: &Live,
     file: &ClusterFile,
 ) -> Result<String, Mistake> {
-    if port == Port::Client && file.spec.firewall.is_none() && live.firewalls.has_no_firewalls() {
+    if port == Port::Client && file.cluster.firewall.is_none() && live.firewalls.has_no_firewalls()
+    {
         let message =
             "There is no firewall on the nodes for quorate to open. Press Esc to go back.";
         return Err(Control::Add.mistake(message));
@@ -47,8 +45,9 @@ pub(super) fn edit(
     let apply = |edit: Edit<'_>, text: &str| proposal::apply(edit, text, Control::Add);
 
     let mut text = file.text.clone();
-    if port == Port::Metrics && metrics_port(&file.spec.etcd).is_none() {
-        let value = &urls_with_metrics_port(&file.spec).map_err(|why| Control::Add.mistake(why))?;
+    if port == Port::Metrics && metrics_port(&file.cluster.etcd).is_none() {
+        let value =
+            &urls_with_metrics_port(&file.cluster).map_err(|why| Control::Add.mistake(why))?;
         text = apply(Edit::Setting { flag: METRICS_FLAG, value }, &text)?;
     }
     if add.is_empty() && remove.is_empty() {
@@ -58,7 +57,7 @@ pub(super) fn edit(
         return Ok(text);
     }
 
-    let in_file = file.spec.firewall.as_ref();
+    let in_file = file.cluster.firewall.as_ref();
     let mut policy = live.firewalls.policy(in_file).map_err(|why| Control::Add.mistake(why))?;
     let sources = if port == Port::Client { &mut policy.clients } else { &mut policy.metrics };
     if let Some(unknown) = remove.difference(sources).next() {
@@ -78,9 +77,10 @@ pub(super) fn edit(
 
 /// The new value of the metrics flag: the file's URLs, plus a URL for the metrics port. That one
 /// replaces any plain HTTP URL on the same port.
-fn urls_with_metrics_port(spec: &Spec) -> Result<String, String> {
+fn urls_with_metrics_port(cluster: &Cluster) -> Result<String, String> {
     let mut urls = Vec::new();
-    for text in spec.etcd.settings.get(METRICS_FLAG).into_iter().flat_map(|all| list_items(all)) {
+    for text in cluster.etcd.settings.get(METRICS_FLAG).into_iter().flat_map(|all| list_items(all))
+    {
         match Url::parse(text).filter(|url| url.port == METRICS_PORT) {
             Some(url) if url.has_tls => {
                 return Err(format!(
@@ -97,13 +97,13 @@ fn urls_with_metrics_port(spec: &Spec) -> Result<String, String> {
 }
 
 pub(super) fn clients_help(live: &Live, file: &ClusterFile) -> String {
-    let policy = live.firewalls.policy(file.spec.firewall.as_ref());
+    let policy = live.firewalls.policy(file.cluster.firewall.as_ref());
     describe(CLIENT_PORT, policy.map(|policy| policy.clients), live)
 }
 
 pub(super) fn monitoring_help(live: &Live, file: &ClusterFile) -> String {
-    let port = metrics_port(&file.spec.etcd);
-    let policy = live.firewalls.policy(file.spec.firewall.as_ref());
+    let port = metrics_port(&file.cluster.etcd);
+    let policy = live.firewalls.policy(file.cluster.firewall.as_ref());
     let admitted =
         describe(port.unwrap_or(METRICS_PORT), policy.map(|policy| policy.metrics), live);
     if port.is_some() {

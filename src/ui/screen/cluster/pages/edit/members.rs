@@ -68,7 +68,7 @@ pub(super) fn propose(
         return Ok(Proposal::LogIn(machines));
     }
 
-    let existing = file.spec.cluster.members.iter().map(|member| member.name.clone());
+    let existing = file.cluster.members.iter().map(|member| member.name.clone());
     let mut taken: Vec<_> =
         existing.chain(machines.iter().filter_map(|m| m.name.clone())).collect();
     let mut text = file.text.clone();
@@ -112,7 +112,7 @@ pub(super) fn propose_successor(
 
     let mut rest = file.clone();
     rest.text = apply(Edit::RemoveMember(old.as_str()), &file.text, Control::Machine)?;
-    Arc::make_mut(&mut rest.spec.cluster).members.retain(|member| member.name != *old);
+    Arc::make_mut(&mut rest.cluster).members.retain(|member| member.name != *old);
     let mut jobs = match propose(fields, found, &rest)? {
         Proposal::Edit { jobs, .. } => jobs,
         login @ Proposal::LogIn(_) => return Ok(login),
@@ -130,7 +130,7 @@ fn check_unused(
     file: &ClusterFile,
 ) -> Result<(), Mistake> {
     let typed_in = |id| if fields.text(id).is_empty() { Control::Machine } else { id };
-    for member in &file.spec.cluster.members {
+    for member in &file.cluster.members {
         if address == Some(member.address) {
             let message = format!("{} is already used by {}.", member.address, member.name);
             return Err(typed_in(Control::Address).mistake(message));

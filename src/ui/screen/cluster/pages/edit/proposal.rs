@@ -13,9 +13,9 @@ use super::{
 use crate::{
     app::edits::{ClusterFile, EditJob},
     base::units::TimeStyle,
-    cluster::{backup::DEFAULT_DIR, etcd, file::edit::Edit, secret_setting::shown},
+    cluster::{Cluster, etcd, file::edit::Edit, secret_setting::shown},
     event::words::capitalize,
-    logic::{machine_list::Machine, spec::Spec, steps::Request},
+    logic::{machine_list::Machine, steps::Request},
     pki::Validity,
     ui::screen::{
         cluster::{
@@ -70,14 +70,14 @@ pub(super) fn help(kind: EditKind, cx: &Context, live: &Live, file: &ClusterFile
         EditKind::Schedule => format!(
             "Such as hourly, daily or 03:30; an empty schedule ends the backups. Each node keeps its \
              newest ones in {}.",
-            file.spec.etcd.backup.as_ref().map_or(DEFAULT_DIR, |policy| &policy.dir)
+            file.cluster.backup.dir()
         ),
     }
 }
 
 fn setting_help(file: &ClusterFile) -> String {
     let help = "Any flag of etcd, such as snapshot-count. An empty value restores the default.";
-    let settings = &file.spec.etcd.settings;
+    let settings = &file.cluster.etcd.settings;
     if settings.is_empty() {
         return help.to_owned();
     }
@@ -156,7 +156,7 @@ fn change_schedule(fields: &Fields, file: &ClusterFile) -> Result<String, Mistak
     let [schedule, keep] = [Control::Schedule, Control::Keep].map(|id| fields.text(id));
     // The wizard's settings use this word for no backups.
     let schedule = if schedule.eq_ignore_ascii_case("none") { "" } else { schedule };
-    if schedule.is_empty() && file.spec.etcd.backup.is_none() {
+    if schedule.is_empty() && file.cluster.backup.policy.is_none() {
         return Err(Control::Schedule.mistake("Type a schedule, such as daily."));
     }
     apply(Edit::Backup { schedule, keep: "" }, &file.text, Control::Schedule)?;
@@ -165,7 +165,7 @@ fn change_schedule(fields: &Fields, file: &ClusterFile) -> Result<String, Mistak
         return Err(Control::Keep.mistake("Type how many backups to keep: 1 or more."));
     }
     // Accepting the suggestion must not end the default retention, which keeps more.
-    let policy = file.spec.etcd.backup.clone().unwrap_or_default();
+    let policy = file.cluster.backup.policy.clone().unwrap_or_default();
     let keep = if policy.keeps_week && keep.parse() == Ok(policy.keep) { "" } else { keep };
     apply(Edit::Backup { schedule, keep }, &file.text, Control::Keep)
 }
@@ -207,11 +207,11 @@ pub(super) fn new_warnings(before: &str, after: &str) -> Result<Vec<String>, Str
 /// do.
 fn warnings(text: &str) -> Result<Vec<String>, String> {
     let dir = Path::new("/");
-    let spec = Spec::parse(text, dir, Some(dir));
-    let spec = spec.map_err(|error| sentence(&error.problem))?;
+    let cluster = Cluster::parse(text, dir, Some(dir));
+    let cluster = cluster.map_err(|error| sentence(&error.problem))?;
 
-    let mut warnings = spec.warnings();
-    warnings.extend(spec.etcd.secret_flags().map(|flag| {
+    let mut warnings = cluster.warnings();
+    warnings.extend(cluster.etcd.secret_flags().map(|flag| {
         format!("the cluster file gets the secret in {flag}; do not commit or share it")
     }));
     Ok(warnings)
@@ -226,14 +226,14 @@ pub(super) fn sentence(clause: &dyn ToString) -> String {
 pub(super) fn candidates(cx: &Context, file: &ClusterFile) -> Vec<(String, String)> {
     let unlisted =
         unlisted_names(cx, file).unique().map(|name| (name, "not in the file".to_owned()));
-    let listed = file.spec.cluster.members.iter();
+    let listed = file.cluster.members.iter();
     unlisted
         .chain(listed.map(|member| (member.name.to_string(), member.address.to_string())))
         .collect()
 }
 
 fn check_removal(name: &str, cx: &Context, file: &ClusterFile) -> Result<(), String> {
-    let members = &file.spec.cluster.members;
+    let members = &file.cluster.members;
     let is_listed = members.iter().any(|member| member.name.as_str() == name);
     match name {
         "" => Err("Choose the member to remove.".to_owned()),
@@ -251,7 +251,6 @@ fn unlisted_names(cx: &Context, file: &ClusterFile) -> impl Iterator<Item = Stri
     let nodes = cx.run.nodes.iter().filter(|node| !node.is_outside());
     let nodes = nodes.map(|node| node.plan.name.to_string());
     let mut names: Vec<_> = unlisted_members(cx).iter().map(selector).chain(nodes).collect();
-    names
-        .retain(|name| file.spec.cluster.members.iter().all(|member| member.name.as_str() != name));
+    names.retain(|name| file.cluster.members.iter().all(|member| member.name.as_str() != name));
     names.into_iter()
 }

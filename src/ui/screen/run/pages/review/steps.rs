@@ -82,7 +82,7 @@ pub(super) fn version(cx: &Context) -> Option<EtcdVersion> {
 }
 
 fn release(cx: &Context) -> Option<EtcdVersion> {
-    cx.inputs.spec.as_ref()?.etcd.version
+    cx.inputs.cluster.as_ref()?.etcd.version
 }
 
 /// The metrics port of real machines, unless a firewall guards it.
@@ -90,7 +90,7 @@ pub(super) fn open_metrics_port(cx: &Context) -> Option<u16> {
     if cx.machines().may_break() || firewall_tools(cx).is_some() {
         return None;
     }
-    side_ports::metrics_port(&cx.inputs.spec.as_ref()?.etcd)
+    side_ports::metrics_port(&cx.inputs.cluster.as_ref()?.etcd)
 }
 
 pub(super) fn slow_disk_note(cx: &Context) -> Option<String> {

@@ -112,7 +112,11 @@ fn members(answers: &Answers) -> Vec<Member> {
     let rows = answers.nodes.members().unwrap_or_default().into_iter();
     rows.map(|(name, address)| {
         let target = answers.nodes.ssh_target(&name, answers.access.user());
-        Member { name, address, login: target.login.or(&shared), ssh_host: target.host }
+        Member {
+            login: target.login.or(&shared),
+            ssh_host: target.host,
+            ..Member::new(name, address)
+        }
     })
     .collect()
 }

@@ -3,10 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Purpose, Setting, State, version};
-use crate::{
-    cluster::{EtcdVersion, backup::BackupPolicy, url_login},
-    logic::spec::Application,
-};
+use crate::cluster::{EtcdVersion, application::Application, backup::BackupPolicy, url_login};
 
 const PURPOSE_KEY: &str = "used_for";
 /// Stored versions. They have these names because older wizards offered purposes instead.

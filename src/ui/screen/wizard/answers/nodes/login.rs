@@ -83,15 +83,13 @@ impl LoginStage {
 /// The cluster so far: the valid rows, and the answers from the other pages.
 fn draft_cluster(answers: &Answers) -> Option<Cluster> {
     let data = answers.etcd.data_dir();
-    let member =
-        |(name, address)| Member { name, address, login: Login::default(), ssh_host: None };
+    let members = answers.nodes.valid_members().into_iter();
+    let members = members.map(|(name, address)| Member::new(name, address)).collect();
+    let tls = TlsPaths { ca: "".into(), cert: "".into(), key: "".into() };
     Some(Cluster {
-        name: "sketch".parse().ok()?,
-        token: "sketch".parse().ok()?,
         login: answers.access.login(),
-        tls: TlsPaths { ca: "".into(), cert: "".into(), key: "".into() },
         data_dir: if data.starts_with('/') { data } else { DATA_DIR }.into(),
-        members: answers.nodes.valid_members().into_iter().map(member).collect(),
+        ..Cluster::new("sketch".parse().ok()?, "sketch".parse().ok()?, tls, members)
     })
 }
 

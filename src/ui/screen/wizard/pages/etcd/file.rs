@@ -1,22 +1,16 @@
 //! The cluster file that the wizard's answers add up to.
 
-use crate::{
-    logic::spec::Spec,
-    ui::screen::{
-        frame::{Context, cluster_file},
-        kit::{Panel, RowWriter, Theme, text},
-        wizard::{
-            Answers,
-            answers::{clients, etcd},
-        },
-    },
+use crate::ui::screen::{
+    frame::{Context, cluster_file},
+    kit::{Panel, RowWriter, Theme, text},
+    wizard::{Answers, answers::etcd},
 };
 
 pub(crate) fn draw(cx: &Context, answers: &Answers, theme: &Theme, mut writer: RowWriter<'_>) {
     let panel = Panel::new("cluster.toml").subtitle("from your answers").active(true);
     let mut writer = panel.fill(theme, &mut writer, 0);
-    let file = match to_toml(answers) {
-        Ok(file) => file,
+    let file = match etcd::cluster_file(answers) {
+        Ok(cluster) => cluster.to_toml(),
         Err(message) => return writer.message(theme.error(), &message),
     };
 
@@ -26,13 +20,4 @@ pub(crate) fn draw(cx: &Context, answers: &Answers, theme: &Theme, mut writer: R
         writer.lines(rows.iter().map(|row| cluster_file::highlight(row, theme)));
     });
     writer.overflow_hint(theme.more("PgDn"));
-}
-
-fn to_toml(answers: &Answers) -> Result<String, String> {
-    let cluster = etcd::cluster(answers)?;
-    let settings = answers.etcd.etcd()?;
-    let used_for = etcd::purpose::current(&answers.etcd);
-    let is_lab = etcd::purpose::is_lab(&answers.etcd);
-    let firewall = clients::policy(answers).ok().flatten();
-    Ok(Spec { firewall, used_for, is_lab, ..Spec::new(cluster, settings) }.to_toml())
 }

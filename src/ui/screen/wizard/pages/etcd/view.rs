@@ -69,7 +69,9 @@ fn setting_lines(
     let (version, origin) = describe_version(answers);
     let history = if purpose::is_lab(state) { "never compacted" } else { "kept for one hour" };
     let backups = match state.text(Setting::Backups) {
-        _ if state.etcd().is_ok_and(|etcd| etcd.backup.is_none()) => row("backups", "none", ""),
+        _ if state.backups().is_ok_and(|backup| backup.policy.is_none()) => {
+            row("backups", "none", "")
+        }
         schedule => row("backups", schedule, ", on each machine"),
     };
     lines.extend([
