@@ -27,12 +27,6 @@ pub mod sort;
 pub(crate) mod trust;
 mod validity;
 
-/// The former name of [`parse`].
-#[deprecated(note = "use `parse`")]
-pub mod holds {
-    pub use super::parse::{Contents as Holds, may_hold, parse as holds};
-}
-
 pub use self::{
     ca::BadAuthority,
     expired::expired_certificate,

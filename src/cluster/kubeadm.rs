@@ -8,10 +8,6 @@ pub const OLDEST: EtcdVersion = releases::OLDEST_FOR_KUBEADM;
 /// The kubeadm that [`OLDEST`] is from. Some older ones, such as 1.33.4, accept 3.5.11.
 const CHECKED_WITH: &str = "1.37";
 
-/// The latest release of the three newest minor versions, oldest first. kubeadm accepts them all.
-pub const RELEASES: [EtcdVersion; 3] =
-    [releases::latest(2), releases::latest(1), releases::latest(0)];
-
 /// The default release for a new cluster.
 pub const RECOMMENDED: EtcdVersion = releases::RECOMMENDED;
 
@@ -44,7 +40,8 @@ mod tests {
 
     #[test]
     fn kubeadm_takes_the_releases_and_no_package_of_debian() {
-        assert!(RELEASES.into_iter().all(accepts) && RELEASES.contains(&RECOMMENDED));
+        let newest = [0, 1, 2].map(releases::latest);
+        assert!(newest.into_iter().all(accepts) && newest.contains(&RECOMMENDED));
         assert!(accepts(OLDEST) && !accepts(EtcdVersion::new(3, 5, 23)));
         assert!(!Release::ALL.into_iter().any(|release| accepts(release.etcd())));
         assert!(refusal().ends_with("external etcd version >= 3.5.24-0"));

@@ -38,9 +38,6 @@ impl Step {
         Self::Start,
         Self::Verify,
     ];
-    /// The former name of [`Step::BOOTSTRAP`].
-    #[deprecated(note = "use `Step::BOOTSTRAP`")]
-    pub const LAB: [Self; 6] = Self::BOOTSTRAP;
 
     /// The ID in logs and files: `certificates`.
     #[must_use]

@@ -51,7 +51,7 @@ pub enum BadAuthority {
 }
 
 /// After a change of CA, a pull brings the new certificate, and leaves the previous key.
-#[expect(clippy::disallowed_methods, reason = "the public error has no field for this")]
+#[expect(clippy::disallowed_methods, reason = "checks whether the file exists")]
 fn describe_key_file(key: &Path) -> String {
     if key.exists() {
         format!("{} is the key of another CA, such as the previous one", key.display())

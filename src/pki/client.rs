@@ -1,12 +1,8 @@
 //! Certificates for whoever only connects to etcd, one for each purpose: none of them has a member's
 //! key, and each can be replaced alone.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use super::{
-    BadAuthority, Set, Validity,
-    credentials::{Renewal, Request},
-};
 use crate::cluster::Cluster;
 
 /// A client that gets its own certificate.
@@ -64,42 +60,18 @@ pub(super) fn pair_beside_ca(cluster: &Cluster, file: &str) -> [PathBuf; 2] {
     if taken { named(&format!("{file}-client")) } else { [cert, key] }
 }
 
-/// Returns the members' CA and a client pair for an API server, under kubeadm's file names.
-/// Reuses the pair in `into` or beside the CA, and otherwise issues one. `client_ca` is the
-/// separate CA for clients, if there is one.
-///
-/// # Errors
-/// If there is no pair, and no CA key to sign one.
-pub fn for_api_server(
-    cluster: &Cluster,
-    client_ca: Option<&Path>,
-    into: &Path,
-    now_unix: i64,
-    validity: Validity,
-) -> Result<Set, BadAuthority> {
-    let client = Client::ApiServer;
-    let request = Request {
-        ca: &cluster.tls.ca,
-        client_ca,
-        folder: into,
-        stem: client.file(),
-        common_name: Some(client.common_name()),
-        spare: Some(client.pair(cluster)),
-        renewal: Renewal::Never,
-        now_unix,
-        validity,
-    };
-    request.obtain().map(|credentials| credentials.into_set(client.file()))
-}
-
 #[cfg(test)]
 mod tests {
-    use std::fs;
+    use std::{fs, path::Path};
 
     use super::*;
     use crate::{
         cluster::file::tests::lab,
-        pki::{Authority, Pairs, issue_for, pem},
+        pki::{
+            Authority, BadAuthority, Pairs, Set, Validity,
+            credentials::{Renewal, Request},
+            issue_for, pem,
+        },
     };
 
     const NOW: i64 = 1_795_000_000;
@@ -116,13 +88,35 @@ mod tests {
         cluster
     }
 
+    /// Asks as `connect` does, for a folder that is not quorate's own.
+    fn for_api_server(
+        cluster: &Cluster,
+        client_ca: Option<&Path>,
+        into: &Path,
+        now_unix: i64,
+    ) -> Result<Set, BadAuthority> {
+        let client = Client::ApiServer;
+        let request = Request {
+            ca: &cluster.tls.ca,
+            client_ca,
+            folder: into,
+            stem: client.file(),
+            common_name: Some(client.common_name()),
+            spare: Some(client.pair(cluster)),
+            renewal: Renewal::WhenDue,
+            now_unix,
+            validity: Validity::Days(365),
+        };
+        request.obtain().map(|credentials| credentials.into_set(client.file()))
+    }
+
     #[test]
     fn the_api_server_gets_the_certificate_that_kubeadm_would_make() {
         let dir = tempfile::tempdir().unwrap();
         let cluster = cluster(dir.path());
         let into = dir.path().join("into");
         fs::create_dir(&into).unwrap();
-        let issue = |now| for_api_server(&cluster, None, &into, now, Validity::Days(365));
+        let issue = |now| for_api_server(&cluster, None, &into, now);
         let set = issue(NOW).unwrap();
         set.write_set(&into).unwrap();
         let cert = pem::certificates(&fs::read(into.join("apiserver-etcd-client.crt")).unwrap());
@@ -132,11 +126,7 @@ mod tests {
         assert!(text.contains("TLS Web Client Authentication\n"), "{text}");
         assert!(!text.contains("Server Auth") && !text.contains("Alternative Name"), "{text}");
 
-        // The second time it is the same one; once it has expired, it is in the way.
-        assert!(issue(NOW + DAY).unwrap().is_in(&into));
-        let error = issue(NOW + 366 * DAY).err().unwrap().to_string();
-        assert!(error.contains("apiserver-etcd-client.crt exists, but"), "{error}");
-        assert!(error.contains("expired"), "{error}");
+        assert!(issue(NOW + DAY).unwrap().is_in(&into), "the same one the second time");
     }
 
     #[test]
@@ -148,18 +138,17 @@ mod tests {
         let made = Authority::read(&cluster.tls.ca, NOW).unwrap();
         let made = made.issue_client("from the CA team", NOW, 30).unwrap();
         fs::remove_file(dir.path().join("ca-key.pem")).unwrap();
-        let error = for_api_server(&cluster, None, &into, NOW, Validity::default()).err().unwrap();
+        let error = for_api_server(&cluster, None, &into, NOW).err().unwrap();
         assert!(matches!(error, BadAuthority::NoKey { .. }), "{error}");
 
         fs::write(cert, &made.cert_pem).unwrap();
         fs::write(key, made.key_pem.reveal()).unwrap();
-        let set = for_api_server(&cluster, None, &into, NOW, Validity::default()).unwrap();
+        let set = for_api_server(&cluster, None, &into, NOW).unwrap();
         assert!(set.public.iter().any(|(_, pem)| *pem == made.cert_pem));
         // etcd would reject this pair if clients have a separate CA.
         let other = dir.path().join("client-ca.pem");
         fs::write(&other, Authority::new("clients", NOW, 30).unwrap().cert_pem().unwrap()).unwrap();
-        let error =
-            for_api_server(&cluster, Some(&other), &into, NOW, Validity::default()).err().unwrap();
+        let error = for_api_server(&cluster, Some(&other), &into, NOW).err().unwrap();
         assert!(error.to_string().contains("client-ca-key.pem"), "{error}");
     }
 

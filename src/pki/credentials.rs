@@ -33,7 +33,6 @@ pub(crate) struct Request<'a> {
 /// When the pair in the folder is replaced.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Renewal {
-    Never,
     /// If it has expired or expires soon. One with another fault may belong to something else.
     WhenDue,
     /// If it is due, or unusable for another reason, such as a change of the CA.
@@ -139,7 +138,6 @@ impl Request<'_> {
 
     fn replaces(&self, old: &Candidate) -> bool {
         match self.renewal {
-            Renewal::Never => false,
             Renewal::WhenDue => old.is_due,
             Renewal::WhenDueOrUnusable => old.is_due || old.end_unix.is_err(),
             Renewal::Always => true,
