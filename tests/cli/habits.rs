@@ -52,6 +52,7 @@ fn a_guessed_line_gets_the_right_one() {
         ("stauts prod --json", "quorate status prod --json"),
         ("cert renew prod", "quorate certs renew prod"),
         ("certs list prod", "quorate certs inspect prod"),
+        ("certs check prod", "quorate certs inspect prod"),
         ("up --dry-run", "quorate plan --live"),
         ("up prod -y --dry-run", "quorate plan prod --live"),
         ("restart prod --dry-run --yes", "quorate restart prod"),
@@ -131,14 +132,6 @@ fn without_a_cluster_a_command_lists_them_and_guesses_none() {
     );
     // Both have this member.
     assert!(refusal(&dir, "restart web1").ends_with("Your clusters: prod, ./a copy\n"));
-}
-
-#[test]
-fn certs_check_is_certs_inspect() {
-    let dir = cluster_folder();
-    let checked = quorate(&dir, "certs check").assert().success();
-    let text = String::from_utf8_lossy(&checked.get_output().stdout);
-    assert_eq!(text.matches("✓ signed by the CA").count(), 5, "{text}");
 }
 
 #[test]

@@ -63,7 +63,6 @@ pub(crate) enum CertsCommand {
         new_ca: bool,
     },
     /// Check a cluster's certificates
-    #[command(alias = "check")]
     Inspect {
         #[command(flatten)]
         target: Target,

@@ -54,7 +54,7 @@ pub(super) const COMMANDS: &[Guess] = &[
     guess("renew, rotate, certs rotate", "to renew the certificates", "certs renew CLUSTER"),
     guess(
         "certificates, certs list, certs ls, certs show, certs status, certs verify, \
-         certs check-expiration",
+         certs check, certs check-expiration",
         "to check the certificates",
         "certs inspect CLUSTER",
     ),
