@@ -16,7 +16,7 @@ use crate::{
         platform,
     },
     cluster::{Cluster, Purpose},
-    logic::record::Record,
+    logic::{record::Record, render::plan_text::review},
     runtime::history::run_log_reader,
 };
 
@@ -101,7 +101,7 @@ pub(crate) fn save_plan(
 
     let plan = folder.join(plan_file_name(plan_id));
     // The same plan reads differently after an election, or in another version. The reviewed text stays.
-    let has_same_id = |saved: String| saved.split_whitespace().nth(1) == Some(plan_id);
+    let has_same_id = |saved: String| review::number(&saved) == Some(plan_id);
     if !input_file::read_text(&plan, FileKind::PLAN).is_ok_and(has_same_id) {
         create(&plan, text, ArtifactError::OtherPlan)?;
     }
@@ -246,6 +246,7 @@ mod tests {
                 read_saved_plan(&cluster_at(stored.join(folder).join(CLUSTER_FILE)), plan_id)
                     .unwrap();
             assert!(plan.contains(&format!("Plan {plan_id} for {folder}: 5 members")), "{plan}");
+            assert_eq!(review::number(&plan), Some(plan_id));
             let now = plan.replace("icc-etcd-5: Debian 12", "icc-etcd-5: Debian 13");
             assert!(
                 differences(&plan, &now, [plan_id; 2]).concat().contains("Debian 13"),

@@ -6,6 +6,11 @@ pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// Begins the last line of a saved plan. This is a stored format.
 pub(super) const VERSION_FIELD: &str = "quorate version: ";
 
+/// The number in a saved plan's heading.
+pub fn number(plan: &str) -> Option<&str> {
+    plan.lines().find_map(|line| line.strip_prefix("Plan "))?.split_whitespace().next()
+}
+
 /// The version of quorate that has saved a plan. Up to 0.9.0, a plan does not name it.
 pub fn saved_by(plan: &str) -> Option<&str> {
     plan.lines().rev().find_map(|line| line.strip_prefix(VERSION_FIELD)).map(str::trim)
