@@ -40,7 +40,8 @@ mod tests {
 
     #[test]
     fn kubeadm_takes_the_releases_and_no_package_of_debian() {
-        let newest = [0, 1, 2].map(releases::latest);
+        let newest =
+            releases::SERIES.last_chunk::<3>().unwrap().each_ref().map(|series| series.latest);
         assert!(newest.into_iter().all(accepts) && newest.contains(&RECOMMENDED));
         assert!(accepts(OLDEST) && !accepts(EtcdVersion::new(3, 5, 23)));
         assert!(!Release::ALL.into_iter().any(|release| accepts(release.etcd())));

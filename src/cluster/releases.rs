@@ -174,12 +174,6 @@ impl EtcdVersion {
     }
 }
 
-/// The latest release of the newest series, or of the one that is `age` rows before it.
-#[expect(clippy::indexing_slicing, reason = "only constants call it, so the compiler checks")]
-pub(super) const fn latest(age: usize) -> EtcdVersion {
-    SERIES[SERIES.len() - 1 - age].latest
-}
-
 const fn v3(minor: u16, patch: u16) -> EtcdVersion {
     EtcdVersion::new(3, minor, patch)
 }
@@ -205,7 +199,7 @@ mod tests {
             assert_eq!(old.dot_zero(), series.upgrade_from.dot_zero());
             assert!(old >= series.upgrade_from && series.latest.has(Feature::UserIsolation));
         }
-        assert_eq!(path.last(), Some(latest(0)));
+        assert_eq!(path.last(), SERIES.last().map(|series| series.latest));
 
         assert_eq!(v3(5, 16).next_release(), v3(5, 0).latest_patch());
         assert_eq!(v3(3, 25).next_release(), None);

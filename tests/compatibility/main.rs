@@ -1,5 +1,6 @@
 //! What older versions stored still opens. `tests/fixtures/README.md` lists the samples.
 
+mod enums;
 #[path = "../shared/isolation.rs"]
 mod isolation;
 mod stored;
