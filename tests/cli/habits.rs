@@ -5,7 +5,7 @@ use std::{fs, io};
 use assert_cmd::assert::OutputAssertExt;
 use tempfile::TempDir;
 
-use super::{cluster_folder, quorate};
+use super::quorate;
 
 /// A folder with the subfolder `prod`, whose members are `web1` to `web5`.
 fn workplace() -> TempDir {
