@@ -90,13 +90,9 @@ fn real_cluster_dir(cluster_file: &Path) -> PathBuf {
 }
 
 fn relative(folder: &Path, cluster_file: &Path) -> PathBuf {
-    let dir = real_cluster_dir(cluster_file);
-    let from = |(steps, ancestor): (usize, &Path)| {
-        let rest = folder.strip_prefix(ancestor).ok()?.components();
-        Some(std::iter::repeat_n(Component::ParentDir, steps).chain(rest).collect())
-    };
     let below = folder.strip_prefix(cluster_dir(cluster_file)).ok().map(Path::to_owned);
-    below.or_else(|| dir.ancestors().enumerate().find_map(from)).unwrap_or_else(|| folder.into())
+    let outside = || pathdiff::diff_paths(folder, real_cluster_dir(cluster_file));
+    below.or_else(outside).unwrap_or_else(|| folder.into())
 }
 
 fn absolute(folder: &Path, cluster_file: &Path) -> PathBuf {
