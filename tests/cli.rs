@@ -1,5 +1,7 @@
 //! End-to-end tests of the commands that need no machines.
 
+#[path = "cli/encodings.rs"]
+mod encodings;
 #[path = "cli/habits.rs"]
 mod habits;
 #[path = "shared/isolation.rs"]
@@ -368,18 +370,6 @@ fn a_refused_connection_leaves_no_file() {
         "{refusal}"
     );
     assert!(!dir.path().join("patroni").exists() && !dir.path().join("cluster.clients").exists());
-}
-
-#[test]
-fn a_report_saved_in_windows_1252_is_verified() {
-    let dir = TempDir::new().unwrap();
-    fs::write(dir.path().join("run.ndjson"), include_str!("fixtures/0.3-dev/restore.ndjson"))
-        .unwrap();
-    let mut report = quorate(&dir, "report run.ndjson").output().unwrap().stdout;
-    report.retain(u8::is_ascii);
-    report.extend(b"\nJ\xf6rg\n");
-    fs::write(dir.path().join("report.md"), report).unwrap();
-    quorate(&dir, "report --verify report.md").assert().success();
 }
 
 #[test]

@@ -9,8 +9,9 @@ use std::{
 use super::{
     FailedTo, Result, artifacts,
     recordings::{RecordingError, write_output},
-    submissions,
+    submissions::{self, Unreadable},
 };
+use crate::base::input_file::{FileKind, read_text};
 
 /// Begins the name of each report that the screen saves.
 const PREFIX: &str = "quorate-report-";
@@ -51,7 +52,8 @@ fn save_in(
     for dir in dirs {
         let name = |suffix: &str| dir.join(format!("{PREFIX}{stem}{suffix}.md"));
         let Some(path) = artifacts::unused_path(name) else { continue };
-        let text = earlier_reports(&dir)
+        let text = earlier_reports(&dir)?
+            .into_iter()
             .fold(text.to_owned(), |text, earlier| merge(&text, &earlier).unwrap_or(text));
         match write_output(&path, text.as_bytes(), false) {
             Ok(()) => return Ok((path, text)),
@@ -62,7 +64,7 @@ fn save_in(
 }
 
 /// The one that was edited last comes first.
-fn earlier_reports(dir: &Path) -> impl Iterator<Item = String> {
+fn earlier_reports(dir: &Path) -> Result<Vec<String>> {
     let entries = fs::read_dir(dir).into_iter().flatten().flatten();
     let mut reports: Vec<_> = entries
         .filter(|entry| entry.file_name().to_string_lossy().starts_with(PREFIX))
@@ -70,12 +72,22 @@ fn earlier_reports(dir: &Path) -> impl Iterator<Item = String> {
         .map(|entry| (entry.metadata().and_then(|metadata| metadata.modified()).ok(), entry.path()))
         .collect();
     reports.sort_by_key(|report| Reverse(report.clone()));
-    reports.into_iter().filter_map(|(_, path)| submissions::read(&path).ok())
+    reports.into_iter().filter_map(|(_, path)| read_earlier(&path).transpose()).collect()
+}
+
+/// Reads a file that may be an earlier report. One in another encoding is an error, because the
+/// new report would lack its answers.
+pub(crate) fn read_earlier(path: &Path) -> Result<Option<String>> {
+    match submissions::read(path) {
+        Err(Unreadable::NotText(error)) => Err(error).failed_to(format!("read {}", path.display())),
+        text => Ok(text.ok()),
+    }
 }
 
 /// Changes the text of a saved report, and returns what was written.
 pub(crate) fn edit(path: &Path, change: impl FnOnce(&str) -> String) -> Result<String> {
-    let text = change(&fs::read_to_string(path).failed_to(format!("read {}", path.display()))?);
+    let text =
+        change(&read_text(path, FileKind::REPORT).failed_to(format!("read {}", path.display()))?);
     write_output(path, text.as_bytes(), true)?;
     Ok(text)
 }
@@ -108,5 +120,9 @@ mod tests {
         fs::File::open(second).unwrap().set_modified(SystemTime::UNIX_EPOCH).unwrap();
         assert_eq!(save("three").unwrap().1, "three+one+two+one");
         assert!(save_in(dirs().take(1), log, "four", |_, _| None).is_err());
+
+        fs::write(dir.path().join("quorate-report-old.md"), b"Answer: J\xf6rg").unwrap();
+        let error = save("five").unwrap_err().to_string();
+        assert!(error.contains("quorate-report-old.md"), "{error}");
     }
 }

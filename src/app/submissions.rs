@@ -9,7 +9,10 @@ use std::{
 use walkdir::WalkDir;
 
 use super::{Result, recordings::RecordingError};
-use crate::base::input_file::{self, FileKind};
+use crate::base::{
+    input_file::{self, FileKind},
+    sanitize::{self, Comments, NotText},
+};
 
 /// Enough for the signature of each format that is recognized.
 const SIGNATURE_BYTES: u64 = 8;
@@ -19,6 +22,8 @@ const SIGNATURE_BYTES: u64 = 8;
 pub(crate) enum Unreadable {
     #[error("failed to read it: {0}")]
     Io(#[from] io::Error),
+    #[error(transparent)]
+    NotText(#[from] NotText),
     #[error("an empty file")]
     Empty,
     #[error("an archive; unpack it first")]
@@ -135,7 +140,7 @@ fn skip_reason(name: &str) -> Option<SkipReason> {
     }
 }
 
-/// Reads a text file in any common encoding, or says what else it is.
+/// Reads a text file, or says what else it is.
 pub(crate) fn read(path: &Path) -> Result<String, Unreadable> {
     let bytes = input_file::read_start(path, SIGNATURE_BYTES)?;
     let extension = path.extension().unwrap_or_default().to_string_lossy().to_lowercase();
@@ -152,8 +157,11 @@ pub(crate) fn read(path: &Path) -> Result<String, Unreadable> {
             Unreadable::Archive
         }
         _ => {
-            let text = input_file::read_text(path, FileKind::REPORT)?;
-            if !text.trim_end_matches('\0').contains('\0') {
+            let bytes = input_file::read(path, FileKind::REPORT)?;
+            let has_zeros =
+                bytes.iter().rev().skip_while(|byte| **byte == 0).any(|byte| *byte == 0);
+            if !has_zeros || sanitize::is_utf16(&bytes) {
+                let text = sanitize::decode(&bytes, Comments::None)?;
                 // Some editors for the Mac can end lines with only a carriage return.
                 return Ok(if text.contains('\n') { text } else { text.replace('\r', "\n") });
             }

@@ -11,7 +11,7 @@ use std::{
 
 use rustix::fs::OFlags;
 
-use crate::base::sanitize;
+use crate::base::sanitize::{self, Comments};
 
 /// The magic number of bbolt, etcd's database format, and its offset in the file.
 pub(crate) const BOLT_MAGIC: u32 = 0xED0C_DAED;
@@ -35,16 +35,20 @@ pub(crate) struct FileKind {
     /// With its article.
     noun: &'static str,
     pub(crate) max_bytes: u64,
+    comments: Comments,
 }
 
 impl FileKind {
     pub(crate) const COURSE: Self = Self::new("a course's file", 64 * KIB);
-    pub(crate) const CLUSTER: Self = Self::new("a cluster file", MIB);
-    /// `cluster.lock`, `cluster.clients`, a backup's metadata, or a release's checksums.
+    pub(crate) const CLUSTER: Self = Self::new("a cluster file", MIB).with(Comments::Toml);
     pub(crate) const METADATA: Self = Self::new("a metadata file", MIB);
+    /// `cluster.lock` or `cluster.clients`.
+    pub(crate) const TOML_METADATA: Self = Self::METADATA.with(Comments::Toml);
+    /// The backup command, or a release's checksums, which have the same comments.
+    pub(crate) const SHELL_METADATA: Self = Self::METADATA.with(Comments::Shell);
     pub(crate) const CERTIFICATE: Self = Self::new("a certificate or key", MIB);
     pub(crate) const SSH_KEY: Self = Self::new("an SSH key", MIB);
-    pub(crate) const CAPTIONS: Self = Self::new("a file with captions", MIB);
+    pub(crate) const CAPTIONS: Self = Self::new("a file with captions", MIB).with(Comments::Toml);
     pub(crate) const REPORT: Self = Self::new("a report", 8 * MIB);
     pub(crate) const PLAN: Self = Self::new("a saved plan", 8 * MIB);
     pub(crate) const KNOWN_HOSTS: Self = Self::new("a known_hosts file", 256 * MIB);
@@ -53,7 +57,11 @@ impl FileKind {
     pub(crate) const SNAPSHOT: Self = Self::new("a snapshot", 256 * GIB);
 
     const fn new(noun: &'static str, max_bytes: u64) -> Self {
-        Self { noun, max_bytes }
+        Self { noun, max_bytes, comments: Comments::None }
+    }
+
+    const fn with(self, comments: Comments) -> Self {
+        Self { comments, ..self }
     }
 
     fn check_size(self, bytes: u64) -> io::Result<()> {
@@ -88,9 +96,9 @@ pub(crate) fn read(path: &Path, kind: FileKind) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Reads a text file in any common encoding.
+/// Reads a text file in UTF-8, or in UTF-16 with a byte order mark.
 pub(crate) fn read_text(path: &Path, kind: FileKind) -> io::Result<String> {
-    read(path, kind).map(|bytes| sanitize::decode(&bytes))
+    sanitize::decode(&read(path, kind)?, kind.comments).map_err(io::Error::other)
 }
 
 /// The first bytes of a file of any size, which show its format.

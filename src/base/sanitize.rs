@@ -9,7 +9,9 @@ mod encoding;
 use itertools::Itertools;
 use serde_json::Value;
 
-pub(crate) use self::encoding::{decode, is_utf16};
+pub(crate) use self::encoding::{
+    Comments, NotText, decode, decode_lossy, is_unmarked_utf16, is_utf16,
+};
 
 /// The limit for a string in a server response; etcd's strings are far shorter.
 const MAX_STRING_CHARS: usize = 4096;

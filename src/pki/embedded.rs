@@ -17,7 +17,7 @@ const DASHES: [char; 3] = ['-', '–', '—'];
 
 /// Returns each item as a well-formed PEM block, or as DER.
 pub(super) fn extract(raw: &[u8]) -> Vec<Secret> {
-    let text = unescape(&Zeroizing::new(sanitize::decode(raw)));
+    let text = unescape(&Zeroizing::new(sanitize::decode_lossy(raw).0));
     let (mut items, outside) = split_blocks(&text);
     for bytes in outside.into_iter().flat_map(decode_base64_runs) {
         if bytes.first() == Some(&SEQUENCE) {
@@ -26,7 +26,7 @@ pub(super) fn extract(raw: &[u8]) -> Vec<Secret> {
             let len = len.filter(|len| *len > bytes.len() / 2);
             items.extend(len.map(|len| Secret::new(bytes[..len].to_vec())));
         } else {
-            items.extend(split_blocks(&Zeroizing::new(sanitize::decode(&bytes))).0);
+            items.extend(split_blocks(&Zeroizing::new(sanitize::decode_lossy(&bytes).0)).0);
         }
     }
     items
@@ -163,7 +163,7 @@ mod tests {
         let expected = X509::from_pem(cert.as_bytes()).unwrap();
         for (cert, key) in variants(&cert).into_iter().zip(variants(&key)) {
             let [cert, key] = [cert, key].map(|bytes| {
-                let text = sanitize::decode(&bytes);
+                let text = sanitize::decode_lossy(&bytes).0;
                 assert!(may_hold(&bytes) && foreign_format(&bytes).is_some(), "{text}");
                 let contents = parse(&Secret::new(bytes), &[]);
                 assert!(!contents.nothing() && !contents.plain, "{text}");

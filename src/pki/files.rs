@@ -9,7 +9,10 @@ use zeroize::Zeroizing;
 
 use super::{BadBundle, Bundle, Need, Requirement, parse};
 use crate::{
-    base::input_file::{self, FileKind},
+    base::{
+        input_file::{self, FileKind},
+        sanitize::{self, Comments},
+    },
     cluster::{Member, Secret, TlsPaths},
 };
 
@@ -17,17 +20,24 @@ use crate::{
 pub const LONGEST: u64 = FileKind::CERTIFICATE.max_bytes;
 
 /// Reads a certificate or key file. The read is bounded. It waits for a pipe only if the path is
-/// one of a shell's, such as `/dev/stdin` or `/dev/fd/63`.
+/// one of a shell's, such as `/dev/stdin` or `/dev/fd/63`. UTF-16 is converted to UTF-8.
 ///
 /// # Errors
 /// If the path is unreadable, is a folder or a named pipe, or is larger than [`LONGEST`].
 pub fn read(path: &Path) -> io::Result<Vec<u8>> {
-    input_file::read(path, FileKind::CERTIFICATE).map_err(|error| {
+    let bytes = input_file::read(path, FileKind::CERTIFICATE).map_err(|error| {
         if error.kind() == io::ErrorKind::NotFound && path.to_string_lossy().contains('\\') {
             return io::Error::other("no such file; separate folders with /, not with a backslash");
         }
         error
-    })
+    })?;
+
+    // Other bytes stay as they are, because they can be DER.
+    if !sanitize::is_utf16(&bytes) {
+        return Ok(bytes);
+    }
+    let text = sanitize::decode(&Zeroizing::new(bytes), Comments::None);
+    text.map(String::into_bytes).map_err(io::Error::other)
 }
 
 /// Like [`read`], but fails with the name of the format if the file has to be converted to PEM.
@@ -96,12 +106,17 @@ mod tests {
         let der = openssl::x509::X509::from_pem(&cert).unwrap().to_der().unwrap();
         let utf16 = key.reveal().iter().flat_map(|byte| [*byte, 0]).collect();
         let file = tempfile::NamedTempFile::new().unwrap();
-        for (bytes, message) in [(der, "it is DER, but"), (utf16, "it is UTF-16 text, but")] {
+        for (bytes, message) in
+            [(der, "it is DER, but"), (utf16, "it is not UTF-8 in line 1, but UTF-16")]
+        {
             fs::write(&file, bytes).unwrap();
             assert!(read_pem(file.path()).unwrap_err().to_string().starts_with(message));
         }
-        fs::write(&file, &cert).unwrap();
-        assert_eq!(read_pem(file.path()).unwrap(), cert);
+        let marked = [0xff, 0xfe].into_iter().chain(cert.iter().flat_map(|byte| [*byte, 0]));
+        for bytes in [cert.clone(), marked.collect()] {
+            fs::write(&file, bytes).unwrap();
+            assert_eq!(read_pem(file.path()).unwrap(), cert);
+        }
     }
 
     #[test]

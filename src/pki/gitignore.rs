@@ -6,7 +6,7 @@ use std::{
     path::Path,
 };
 
-use super::files;
+use crate::base::input_file::{self, FileKind};
 
 /// Tells the user where to keep the key of a newly created CA.
 pub const ADVICE: &str = "Keep a copy of ca-key.pem in your password manager or vault, and never in git. \
@@ -72,9 +72,9 @@ fn append_lines(dir: &Path, comment: &str, lines: impl Iterator<Item = String>) 
     OpenOptions::new().append(true).create(true).open(path)?.write_all(text.as_bytes())
 }
 
-/// Empty if `dir` has no `.gitignore`.
+/// Empty if `dir` has no `.gitignore`. UTF-16 is not decoded, because git finds no pattern in it.
 fn read(dir: &Path) -> io::Result<String> {
-    match files::read(&dir.join(".gitignore")) {
+    match input_file::read(&dir.join(".gitignore"), FileKind::METADATA) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(String::new()),
         content => Ok(String::from_utf8_lossy(&content?).into_owned()),
     }

@@ -53,6 +53,7 @@ impl Contents {
 pub fn may_hold(head: &[u8]) -> bool {
     head.first() == Some(&SEQUENCE)
         || is_archive(head)
+        || sanitize::is_unmarked_utf16(head)
         || contains(head, b"-----BEGIN ")
         || !embedded::extract(head).is_empty()
 }
@@ -76,8 +77,6 @@ pub(crate) fn foreign_format(raw: &[u8]) -> Option<&'static str> {
         let is_bundle = |block: &&[u8]| pkcs7_in_pem(block).is_some();
         let blocks = pem_blocks(&text);
         blocks.iter().all(is_bundle).then_some("a PKCS#7 bundle")
-    } else if sanitize::is_utf16(raw) {
-        Some("UTF-16 text")
     } else if Pkcs12::from_der(raw).is_ok() {
         Some("PKCS#12")
     } else if !parse_der(raw, &[]).nothing() {
@@ -94,6 +93,10 @@ pub fn parse(bytes: &Secret, passphrases: &[Secret]) -> Contents {
     if is_archive(raw) {
         let trouble = Some("is an archive; unpack it first".to_owned());
         return Contents { trouble, ..Contents::default() };
+    }
+
+    if sanitize::is_unmarked_utf16(raw) {
+        return Contents { trouble: Some(pem::BadPem::Utf16.to_string()), ..Contents::default() };
     }
 
     let direct = parse_pem_or_der(raw, passphrases);

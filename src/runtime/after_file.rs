@@ -30,6 +30,6 @@ pub(crate) fn ignore(dir: &Path, name: &str) -> io::Result<()> {
 /// # Errors
 /// If the file cannot be read, or is blank. The next `up` would otherwise end the off-site copies.
 pub(crate) fn read(path: &Path) -> io::Result<AfterCommand> {
-    AfterCommand::new(&read_text(path, FileKind::METADATA)?)
+    AfterCommand::new(&read_text(path, FileKind::SHELL_METADATA)?)
         .ok_or_else(|| io::Error::other("it has no command"))
 }

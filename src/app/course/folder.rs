@@ -1,6 +1,7 @@
 //! Reads a course's folder as editors and file managers leave it, and writes a new one.
 
 use std::{
+    ffi::OsStr,
     fs::{self, Permissions},
     io::{self, ErrorKind},
     os::unix::fs::PermissionsExt,
@@ -13,7 +14,7 @@ use crate::{
     base::{
         atomic_file,
         input_file::{self, FileKind},
-        sanitize,
+        sanitize::{self, Comments, NotText},
     },
     logic::training::course::{
         Course, CourseError, CourseFiles, Location,
@@ -129,8 +130,8 @@ enum FileError {
     Unreadable(#[from] io::Error),
     #[error("a link leads out of the course's folder; replace it with a copy")]
     LinkLeadsOut,
-    #[error("this is a word processor's document; save it as plain text")]
-    NotPlainText,
+    #[error(transparent)]
+    NotText(#[from] NotText),
 }
 
 fn read_file(root: &Path, path: &Path) -> Result<String, FileError> {
@@ -140,11 +141,12 @@ fn read_file(root: &Path, path: &Path) -> Result<String, FileError> {
         return Err(FileError::LinkLeadsOut);
     }
 
-    let bytes = input_file::read(&target, FileKind::COURSE)?;
-    if bytes.starts_with(b"{\\rtf") || bytes.starts_with(b"PK\x03\x04") {
-        return Err(FileError::NotPlainText);
-    }
-    Ok(sanitize::decode(&bytes))
+    let comments = match path.extension().and_then(OsStr::to_str) {
+        Some("toml") => Comments::Toml,
+        Some("sh") => Comments::Shell,
+        _ => Comments::None,
+    };
+    Ok(sanitize::decode(&input_file::read(&target, FileKind::COURSE)?, comments)?)
 }
 
 /// Writes the built-in course into a new folder, which appears whole or not at all.
@@ -215,7 +217,19 @@ mod tests {
     #[test]
     fn a_file_that_cannot_be_used_is_named() {
         type Change = fn(&Path) -> io::Result<()>;
-        let cases: [(Change, &str); 7] = [
+        let cases: [(Change, &str); 10] = [
+            (
+                |at| fs::write(at.join(MANIFEST), b"# J\xf6rg\ntitle = 'J\xf6rg'"),
+                "course.toml: it is not UTF-8 in line 2; save it as UTF-8",
+            ),
+            (
+                |at| fs::write(at.join(SETUP), b"# J\xf6rg\necho J\xf6rg"),
+                "setup.sh: it is not UTF-8 in line 2",
+            ),
+            (
+                |at| fs::write(at.join("questions.md"), b"# J\xf6rg"),
+                "questions.md: it is not UTF-8 in line 1",
+            ),
             (|at| fs::remove_file(at.join(MANIFEST)), "course.toml: not found; name the folder"),
             (
                 |at| fs::rename(at.join(SETUP), at.join(format!("{SETUP}.txt"))),

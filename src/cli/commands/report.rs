@@ -113,7 +113,7 @@ fn save(
     mut text: String,
     is_lab: bool,
 ) -> Result<Exit> {
-    if let Ok(earlier) = submissions::read(out) {
+    if let Some(earlier) = report_file::read_earlier(out)? {
         // Answers can contain names.
         if !args.anonymous {
             text = answers::carry_over(&text, &earlier);

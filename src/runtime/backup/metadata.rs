@@ -39,8 +39,9 @@ pub struct Metadata {
 
 impl Metadata {
     pub(super) fn read(snapshot: &Path) -> Option<Self> {
-        let bytes = input_file::read(&snapshot.with_extension("json"), FileKind::METADATA).ok()?;
-        serde_json::from_slice(&bytes).ok()
+        let text =
+            input_file::read_text(&snapshot.with_extension("json"), FileKind::METADATA).ok()?;
+        serde_json::from_str(&text).ok()
     }
 }
 

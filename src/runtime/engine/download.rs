@@ -127,7 +127,7 @@ fn archive_in(cache: &Path, url: &SplitUrl, cancel: &Cancel) -> Result<LocalFile
     let (folder, name) = url.public.rsplit_once('/').ok_or("the address names no file")?;
     // A source that is down costs all nodes one timeout, side by side.
     let sums_url = url.with_public(format!("{folder}/SHA256SUMS"));
-    let sums = sanitize::decode(&fetch(&sums_url, FIRST_CONTACT_PATIENCE, cancel)?);
+    let (sums, _) = sanitize::decode_lossy(&fetch(&sums_url, FIRST_CONTACT_PATIENCE, cancel)?);
     let expected = tarball::checksum(&sums, name).and_then(Digest::read);
     let expected = expected.ok_or_else(|| format!("SHA256SUMS does not have {name}"))?;
 

@@ -156,7 +156,7 @@ pub fn lock_path(cluster_file: &Path) -> PathBuf {
 /// # Errors
 /// If the lock file is unreadable, malformed or from a newer version.
 pub fn read(cluster_file: &Path) -> io::Result<Option<ClusterLock>> {
-    let text = match input_file::read_text(&lock_path(cluster_file), FileKind::METADATA) {
+    let text = match input_file::read_text(&lock_path(cluster_file), FileKind::TOML_METADATA) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         text => text?,
     };

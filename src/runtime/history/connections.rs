@@ -106,9 +106,8 @@ fn absolute(folder: &Path, cluster_file: &Path) -> PathBuf {
 }
 
 fn load(cluster_file: &Path) -> io::Result<ClientsFile> {
-    match input_file::read(&path(cluster_file), FileKind::METADATA) {
-        Ok(bytes) => toml::from_str(&sanitize::decode(&bytes))
-            .map_err(|error| describe(cluster_file, &error.message())),
+    match input_file::read_text(&path(cluster_file), FileKind::TOML_METADATA) {
+        Ok(text) => toml::from_str(&text).map_err(|error| describe(cluster_file, &error.message())),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(ClientsFile::default()),
         Err(error) => Err(describe(cluster_file, &error)),
     }

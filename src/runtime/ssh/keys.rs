@@ -20,7 +20,10 @@ use super::{
     prompt::{Prompt, Prompter, Reply},
 };
 use crate::{
-    base::input_file::{self, FileKind},
+    base::{
+        input_file::{self, FileKind},
+        sanitize::decode_lossy,
+    },
     cluster::Secret,
 };
 
@@ -89,7 +92,9 @@ impl KeyFile {
     pub(super) fn certificates(&self, configured: &[PathBuf]) -> Vec<String> {
         let mut beside = self.path.as_os_str().to_owned();
         beside.push("-cert.pub");
-        let read = |path: &Path| input_file::read_text(path, FileKind::SSH_KEY).ok();
+        // The comment after a certificate can be in any encoding.
+        let read =
+            |path: &Path| Some(decode_lossy(&input_file::read(path, FileKind::SSH_KEY).ok()?).0);
         let configured = configured.iter().filter_map(|path| read(path));
         let mut certificates: Vec<_> = configured.filter(|text| self.may_own(text)).collect();
         certificates.extend(read(beside.as_ref()));

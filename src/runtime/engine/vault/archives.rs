@@ -9,10 +9,7 @@ use std::{
 use openssl::sha::Sha256;
 
 use crate::{
-    base::{
-        input_file::{self, FileKind},
-        sanitize,
-    },
+    base::input_file::{self, FileKind},
     cluster::{Digest, EtcdVersion},
     logic::{script::LocalFile, steps::install::tarball},
 };
@@ -47,8 +44,8 @@ pub(crate) fn read(
 ) -> Result<BTreeMap<String, LocalFile>, ArchiveError> {
     let folder = locate(folder, version).unwrap_or_else(|| folder.to_owned());
     let path = folder.join("SHA256SUMS");
-    let sums = match input_file::read(&path, FileKind::METADATA) {
-        Ok(bytes) => sanitize::decode(&bytes),
+    let sums = match input_file::read_text(&path, FileKind::SHELL_METADATA) {
+        Ok(sums) => sums,
         Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
         Err(error) => return Err(ArchiveError::Unreadable { path, error }),
     };
