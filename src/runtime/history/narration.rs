@@ -97,8 +97,10 @@ impl Narration {
     /// # Errors
     /// If the file is invalid. The error includes the line.
     pub fn parse(text: &str) -> Result<Self, toml::de::Error> {
+        // Sanitizing drops carriage returns, which can be the file's only line ends.
+        let text = text.replace("\r\n", "\n").replace('\r', "\n");
         // Sanitize first, because a parse error quotes the offending line.
-        let mut narration: Self = toml::from_str(&sanitize::text(text))?;
+        let mut narration: Self = toml::from_str(&sanitize::text(&text))?;
         for entry in &mut narration.chapter {
             entry.title = entry.title.take().map(|title| sanitize::line(title.as_bytes()));
             entry.says = sanitize::text(&entry.says);
@@ -226,6 +228,14 @@ mod tests {
 
     fn chapter(key: &str) -> Chapter {
         Chapter { ms: 7, title: key.to_owned(), key: key.to_owned(), ..Chapter::default() }
+    }
+
+    #[test]
+    fn a_comment_ends_at_any_kind_of_line_end() {
+        for end in ["\n", "\r\n", "\r"] {
+            let text = ["# A talk", "[[chapter]]", "at = 'end'", "says = 'up'"].join(end);
+            assert_eq!(Narration::parse(&text).unwrap().chapter.len(), 1, "{end:?}");
+        }
     }
 
     #[test]
