@@ -27,7 +27,8 @@ use super::{
 use crate::{
     base::{
         atomic_file,
-        input_file::{FileKind, read_text},
+        input_file::{self, FileKind, read_text},
+        sanitize::decode_lossy,
     },
     cluster::{Cluster, Etcd, Login, Member, MemberName, Secret, TlsPaths, url_login::LOGIN_FILE},
     event::words::capitalize,
@@ -226,7 +227,8 @@ fn save(
     let path = folder.join(CLUSTER_FILE);
     let text = with_full_paths(answers, etcd).to_toml();
 
-    let existing = read_text(&path, FileKind::CLUSTER);
+    // A file in another encoding can be replaced too.
+    let existing = input_file::read(&path, FileKind::CLUSTER).map(|bytes| decode_lossy(&bytes).0);
     let is_unedited = matches!(
         (&*own_file, &existing),
         (Some((own_path, content)), Ok(existing)) if *own_path == path && content == existing

@@ -51,6 +51,10 @@ fn a_cluster_file_can_have_another_encoding_only_in_its_comments() {
 
     fs::write(&file, utf16(&text)).unwrap();
     assert_refused(&dir, "plan", "cluster.toml", UNMARKED);
+
+    fs::write(&file, "{\\rtf1").unwrap();
+    let error = quorate(&dir, "plan").output().unwrap().stderr;
+    assert!(String::from_utf8_lossy(&error).contains("save it as plain text"));
 }
 
 #[test]
@@ -118,10 +122,5 @@ fn captions_can_have_another_encoding_only_in_their_comments() {
     fs::write(&file, windows_1252("# Jörg\n")).unwrap();
     quorate(&dir, "export run.ndjson first.cast").assert().success();
     fs::write(&file, windows_1252("# Jörg\ntitle = 'Jörg'")).unwrap();
-    assert_refused(
-        &dir,
-        "export run.ndjson second.cast",
-        "run.toml",
-        "it is not UTF-8 in line 2",
-    );
+    assert_refused(&dir, "export run.ndjson second.cast", "run.toml", "it is not UTF-8 in line 2");
 }

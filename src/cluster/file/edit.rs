@@ -5,8 +5,6 @@ use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, TableLike, Value};
 use super::{FileError, NO_SCHEDULE, Problem, etcd::flag_name};
 use crate::cluster::{Login, TlsPaths};
 
-const BYTE_ORDER_MARK: char = '\u{feff}';
-
 /// A change to the file, as the user typed it. Parsing the result validates it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Edit<'a> {
@@ -48,7 +46,7 @@ pub(crate) enum Edit<'a> {
 impl Edit<'_> {
     /// Returns the edited text of a valid cluster file.
     pub(crate) fn apply(self, text: &str) -> Result<String, FileError> {
-        let content = text.trim_start_matches(BYTE_ORDER_MARK).replace("\r\n", "\n");
+        let content = text.replace("\r\n", "\n");
         let mut document: DocumentMut =
             content.parse().map_err(|error: toml_edit::TomlError| FileError {
                 line: None,
@@ -61,9 +59,6 @@ impl Edit<'_> {
         let mut edited = document.to_string();
         if text.contains("\r\n") {
             edited = edited.replace('\n', "\r\n");
-        }
-        if text.starts_with(BYTE_ORDER_MARK) {
-            edited.insert(0, BYTE_ORDER_MARK);
         }
         Ok(edited)
     }
@@ -366,7 +361,7 @@ mod tests {
 
     #[test]
     fn adding_and_removing_a_member_gives_the_same_bytes() {
-        let windows = format!("\u{feff}{}", SAMPLE.replace('\n', "\r\n"));
+        let windows = SAMPLE.replace('\n', "\r\n");
         assert_eq!(edited(SAMPLE, ADD), format!("{SAMPLE}{ADDED}"));
         assert_eq!(edited(&windows, ADD), format!("{windows}{}", ADDED.replace('\n', "\r\n")));
         let inline = format!(

@@ -6,11 +6,7 @@ const CURLY_QUOTES: [char; 8] = ['“', '”', '„', '‘', '’', '‚', '«',
 
 /// Returns the cause and the fix of an error in the 1-based line `number`.
 pub(crate) fn explain(text: &str, number: usize) -> Option<String> {
-    if text.starts_with("{\\rtf") || text.starts_with("PK\u{3}\u{4}") {
-        return Some("this is a word processor's document; save it as plain text".to_owned());
-    }
-
-    let line = text.trim_start_matches('\u{feff}').lines().nth(number.checked_sub(1)?)?;
+    let line = text.lines().nth(number.checked_sub(1)?)?;
     let code = outside_strings(line);
     let message = if line.contains('\r') {
         "a line ends with a lone carriage return; save the file with LF or CRLF line endings"

@@ -276,7 +276,6 @@ fn errors_from_copying_and_pasting_name_their_cause() {
         ("\n", "\n> ", "remove the '>'"),
         ("\n", "\r", "LF or CRLF"),
         ("# A sample", "```toml\n#", "code fence"),
-        ("# A sample", "{\\rtf1", "save it as plain text"),
     ] {
         let message = error_message(&SAMPLE.replace(from, to));
         assert!(message.contains(expected), "{to}: {message}");
