@@ -330,10 +330,7 @@ fn was_reset(run: &RunState) -> bool {
 /// Whether a run other than `up` ended unsuccessfully, and the cluster has not recovered since.
 fn failed_check(run: &RunView) -> bool {
     let not_up = run.started.as_ref().is_some_and(|s| s.intent != Intent::Up);
-    not_up
-        && !matches!(run.ended, Some(Ended::Well | Ended::WithFindings))
-        && run.ended.is_some()
-        && !run.has_recovered()
+    not_up && !run.succeeded() && run.ended.is_some() && !run.has_recovered()
 }
 
 /// Describes the run's outcome in a few words.

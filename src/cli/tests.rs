@@ -120,7 +120,7 @@ fn decisions(log: &[Record]) -> String {
     let mut keys: Vec<_> =
         model.run.diagnoses().into_iter().map(|found| (found.key, found.node)).collect();
     keys.sort();
-    let headline = summary::check_verdict(&model.run, ended);
+    let headline = summary::describe(&model.run, model.run.verdict().unwrap());
     let (actions, fixes) =
         (FailurePanel::default().actions(&model, &model.live), model.run.fixes());
     format!(

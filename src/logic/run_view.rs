@@ -17,6 +17,7 @@ pub mod operation;
 pub mod predictions;
 #[cfg(test)]
 mod tests;
+pub mod verdict;
 
 use std::{collections::BTreeMap, ops::Deref};
 
@@ -219,7 +220,7 @@ impl RunView {
                 self.history.observe(ms, cluster);
             }
         }
-        if !had_verdict && self.ended.is_some() && matches!(self.read_by, Some((_, true))) {
+        if !had_verdict && self.ended.is_some() && self.has_read_back() {
             self.history.add_test_write(ms);
         }
     }
@@ -459,8 +460,7 @@ impl RunView {
 
     /// Whether the run has removed the cluster.
     pub fn has_reset_cluster(&self) -> bool {
-        self.has_intent(Intent::Reset)
-            && matches!(self.ended, Some(Ended::Well | Ended::WithFindings))
+        self.has_intent(Intent::Reset) && self.succeeded()
     }
 
     /// Whether the run restores a snapshot, which `up` cannot continue.

@@ -14,6 +14,7 @@ use crate::{
         stream,
     },
     event::{Ended, Intent},
+    logic::run_view::verdict::RunVerdict,
     ui::plain::{
         OutputOptions, Reporter, Verbosity,
         lines::{Paint, format_finding},
@@ -46,7 +47,8 @@ pub(crate) fn members(global: &GlobalArgs, target: &Target) -> Result<Exit> {
         let findings = reporter.state().findings.iter();
         let lines: Vec<_> =
             findings.flat_map(|finding| format_finding(finding, Paint(false))).collect();
-        bail!("{}\n{}", summary::check_verdict(reporter.state(), ended), lines.join("\n"));
+        let verdict = RunVerdict::new(reporter.state(), ended);
+        bail!("{}\n{}", summary::describe(reporter.state(), verdict), lines.join("\n"));
     }
     Ok(Exit::Success)
 }

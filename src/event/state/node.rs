@@ -218,6 +218,12 @@ impl NodeState {
         self.plan.id == MemberId::NONE
     }
 
+    /// Whether the survey has found no part of a setup on the node.
+    #[must_use]
+    pub fn is_fresh(&self) -> bool {
+        self.seen.as_ref().is_some_and(|seen| seen.there.is_empty())
+    }
+
     /// The latest outcome of `step`, if it has ended on this node.
     #[must_use]
     pub fn outcome(&self, step: Step) -> Option<StepOutcome> {

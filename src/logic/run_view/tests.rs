@@ -11,7 +11,7 @@ use crate::{
     },
 };
 
-fn records(log: &str) -> impl Iterator<Item = Record> {
+pub(super) fn records(log: &str) -> impl Iterator<Item = Record> {
     log.lines().map(|line| serde_json::from_str(line).unwrap())
 }
 

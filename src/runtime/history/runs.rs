@@ -14,7 +14,7 @@ use jiff::Timestamp;
 use super::run_log_reader::RunLogReader;
 use crate::{
     base::units::{TimeStyle, utc_time},
-    event::{Ended, RunEvent, RunStarted},
+    event::{RunEvent, RunStarted},
     logic::{record::Record, run_view::RunView},
 };
 
@@ -35,7 +35,7 @@ impl Run {
     }
 
     pub fn succeeded(&self) -> bool {
-        matches!(self.state.ended, Some(Ended::Well | Ended::WithFindings))
+        self.state.succeeded()
     }
 
     /// Whether the run removed the cluster.

@@ -9,15 +9,16 @@ use crate::{
     base::units,
     cluster::{ClusterName, kubeadm},
     event::{
-        Ended, Intent, RunStarted, Severity, Step, StepOutcome,
+        Ended, Intent, RunStarted, Step, StepOutcome,
         observation::PathSeen,
-        state::NodeState,
         words::{all, number},
     },
     logic::{
-        findings::{FindingId, Fix, Key, Tag, has_tag},
-        run_view::{Repair, RunView, cluster::ClusterHealth},
-        status::{Obstacle, Status},
+        findings::{FindingId, Fix, Tag, has_tag},
+        run_view::{
+            Repair, RunView,
+            verdict::{Concern, Failure, Proof, RunVerdict, Uncertainty},
+        },
     },
 };
 
@@ -29,185 +30,152 @@ pub fn outcome_line(state: &RunView) -> String {
     let Some(ended) = state.ended else {
         return format!("The log ends before the run on {name} does.");
     };
-    match (started.intent, ended) {
-        (Intent::Up | Intent::Reset, Ended::Stopped) => {
-            format!("You stopped the run on {name} after {duration}.")
-        }
-        (Intent::Up | Intent::Reset, Ended::Incomplete | Ended::WithFindings) => {
-            format!("The run on {name} did not finish. It took {duration}.")
-        }
-        (_, Ended::Refused) => verdict(state, started, ended),
-        _ => format!("{} Done in {duration}.", verdict(state, started, ended)),
+    let verdict = RunVerdict::new(state, ended);
+    let sentence = describe(state, verdict);
+    match verdict {
+        RunVerdict::Stopped => format!("You stopped the run on {name} after {duration}."),
+        RunVerdict::Unfinished => format!("{sentence} It took {duration}."),
+        RunVerdict::Refused => sentence,
+        _ => format!("{sentence} Done in {duration}."),
     }
 }
 
-/// Describes the cluster's state after the run.
-pub(crate) fn verdict(state: &RunView, started: &RunStarted, ended: Ended) -> String {
-    let name = &started.cluster;
+/// Describes the cluster's state after the run, in one line.
+pub fn describe(state: &RunView, verdict: RunVerdict) -> String {
+    let Some(RunStarted { cluster: name, .. }) = &state.started else { return String::new() };
     let count = state.nodes.len();
-    match (started.intent, ended) {
-        (_, Ended::Refused) => "Not started. Nothing was changed on any machine.".to_owned(),
-        (Intent::Reset, _) => format!(
+    let members = all(count, "member");
+    match verdict {
+        RunVerdict::Refused => "Not started. Nothing was changed on any machine.".to_owned(),
+        RunVerdict::Stopped | RunVerdict::Unfinished => {
+            format!("The run on {name} did not finish.")
+        }
+        RunVerdict::Reset => format!(
             "{name} was reset on {}. Data and settings were moved aside, not deleted.",
             all(count, "node")
         ),
-        (Intent::Up, Ended::Well) if state.application_problems().next().is_some() => {
-            format!("{}{name} is up, but needs attention.", state.restore_result())
+        RunVerdict::Up { proof, concern, .. } => {
+            let predicate = match (concern, proof, count) {
+                (Some(Concern::Degraded), ..) => "degraded, and needs attention".to_owned(),
+                (Some(_), ..) => "up, but needs attention".to_owned(),
+                (None, Proof::Write, 1) => format!("healthy: {members} is up"),
+                (None, Proof::Write, _) => format!("healthy: {members} are up and agree"),
+                (None, Proof::Answers, 1) => {
+                    "up: the member has the right ID and is the leader".to_owned()
+                }
+                (None, Proof::Answers, _) => {
+                    format!("up: {members} have the right IDs and agree on one leader")
+                }
+            };
+            format!("{}{name} is {predicate}.", state.restore_result())
         }
-        // "Healthy" requires a test value that was written and read back.
-        (Intent::Up, _) if matches!(state.read_by, Some((_, true))) => {
-            let restored = state.restore_result();
-            let predicate = if count == 1 { "is up" } else { "are up and agree" };
-            format!("{restored}{name} is healthy: {} {predicate}.", all(count, "member"))
-        }
-        (_, Ended::Well) if count == 1 => {
-            let restored = state.restore_result();
-            format!("{restored}{name} is up: the member has the right ID and is the leader.")
-        }
-        (_, Ended::Well) => format!(
-            "{}{name} is up: {} have the right IDs and agree on one leader.",
-            state.restore_result(),
-            all(count, "member")
-        ),
-        (_, Ended::WithFindings) if state.cluster(None).health == ClusterHealth::Degraded => {
-            format!("{name} is degraded, and needs attention.")
-        }
-        (_, Ended::WithFindings) => format!("{name} is up, but needs attention."),
-        _ => describe_failure(state, name),
+        RunVerdict::Failed { failure, .. } => describe_failure(state, name, failure),
     }
 }
 
-/// Describes a cluster that failed its check.
-fn describe_failure(state: &RunView, name: &ClusterName) -> String {
-    let count = state.nodes.len();
-    let answered = state.nodes.iter().filter(|n| n.member.is_some()).count();
-    let is_fresh = |n: &NodeState| n.seen.as_ref().is_some_and(|seen| seen.there.is_empty());
+fn describe_failure(state: &RunView, name: &ClusterName, failure: Failure) -> String {
+    let (count, answered) = (state.nodes.len(), state.answered());
+    let poll = state.status.as_ref().map(|(_, status)| status.headline());
     let up = Fix::Up.command(state.cluster_argument());
-    if state.stopping {
-        return format!("The check of {name} was stopped.");
-    }
-    if state.has_earlier_attempt() {
-        return format!("{name} is not set up yet, and an earlier etcd is in the way: see above.");
-    }
-    if answered == 0 && state.nodes.iter().all(is_fresh) {
-        return format!("{name} is not set up yet. To set it up: {up}");
-    }
-
-    let cluster = state.cluster(None);
-    let poll = state.status.as_ref().map(|(_, status)| status);
-    let headline = match (cluster.health, poll) {
-        (ClusterHealth::NotStarted | ClusterHealth::Forming, _) => {
-            format!("{name} is not set up yet.")
-        }
-        (ClusterHealth::Unknown, _) => return describe_unknown(state, name, poll),
-        (ClusterHealth::NoWrites, _) => return format!("{name} accepts no writes: see above."),
-        (ClusterHealth::Healthy, _) if answered < count => {
-            return format!(
-                "{name} is up, but {} of {count} nodes could not be checked from this computer: see above.",
-                count - answered
-            );
-        }
-        (ClusterHealth::Healthy, _) => {
-            return format!("{name} is up, but something is wrong: see above.");
-        }
-        (ClusterHealth::Degraded, Some(poll)) => format!("{name} is degraded. {}", poll.headline()),
-        (ClusterHealth::Degraded, None) if answered == count => {
-            format!("{name} is degraded: not every member serves clients. Writes still work.")
-        }
-        (ClusterHealth::Degraded, None) => {
-            format!(
-                "{name} is degraded: {answered} of {count} members answered. Writes still work."
-            )
-        }
-        (ClusterHealth::NoQuorum, _) => cluster.outage(name).unwrap_or_default(),
-    };
-
-    match state.repair() {
+    let with_repair = |headline: String| match state.repair() {
         Repair::Complete => format!("{headline} To repair: {up}"),
         Repair::Partial | Repair::NeedsConsent | Repair::Nothing => headline,
-    }
-}
-
-/// Explains why the cluster's state is unknown.
-fn describe_unknown(state: &RunView, name: &ClusterName, poll: Option<&Status>) -> String {
-    let found = state.diagnoses();
-    let reason = if found.iter().any(|found| found.is(Key::NO_ANSWER_OTHER_ADDRESS)) {
-        // Clients that connect by host name may still work.
-        "its certificates lack the addresses"
-    } else if found.iter().any(|found| found.id() == FindingId::EtcdLogin) {
-        "etcd needs a user and password"
-    } else if let Some(poll) = poll.filter(|poll| poll.obstacle() != Some(Obstacle::NoLogin)) {
-        return format!("{name} could not be checked. {}", poll.headline());
-    } else if state.nodes.iter().all(|node| node.seen.is_none()) {
-        "quorate could log in to none of its nodes"
-    } else {
-        "not every member could be asked"
     };
-    format!("{name} could not be checked: {reason}.")
-}
 
-/// Whether a member answered a linearizable read: only one that reaches a quorum can.
-fn has_quorum(state: &RunView) -> bool {
-    state.nodes.iter().filter_map(|n| n.member.as_ref()).any(|member| member.reads)
-        || matches!(state.cluster(None).health, ClusterHealth::Healthy | ClusterHealth::Degraded)
-}
-
-/// Summarizes the result of a check in one line.
-pub fn check_verdict(state: &RunView, ended: Ended) -> String {
-    state.started.as_ref().map_or_default(|started| verdict(state, started, ended))
+    match failure {
+        Failure::Stopped => format!("The check of {name} was stopped."),
+        Failure::EarlierAttempt => {
+            format!("{name} is not set up yet, and an earlier etcd is in the way: see above.")
+        }
+        Failure::FreshNodes => format!("{name} is not set up yet. To set it up: {up}"),
+        Failure::NotSetUp => with_repair(format!("{name} is not set up yet.")),
+        Failure::Unknown(uncertainty) => {
+            let reason = match uncertainty {
+                Uncertainty::OtherAddresses => "its certificates lack the addresses",
+                Uncertainty::NeedsPassword => "etcd needs a user and password",
+                Uncertainty::NoLogin => "quorate could log in to none of its nodes",
+                Uncertainty::UnaskedMembers => "not every member could be asked",
+                Uncertainty::Polled => {
+                    return format!("{name} could not be checked. {}", poll.unwrap_or_default());
+                }
+            };
+            format!("{name} could not be checked: {reason}.")
+        }
+        Failure::NoQuorum => with_repair(state.cluster(None).outage(name).unwrap_or_default()),
+        Failure::NoWrites => format!("{name} accepts no writes: see above."),
+        Failure::Degraded => with_repair(match poll {
+            Some(headline) => format!("{name} is degraded. {headline}"),
+            None if answered == count => {
+                format!("{name} is degraded: not every member serves clients. Writes still work.")
+            }
+            None => format!(
+                "{name} is degraded: {answered} of {count} members answered. Writes still work."
+            ),
+        }),
+        Failure::UncheckedNodes => format!(
+            "{name} is up, but {} of {count} nodes could not be checked from this computer: see above.",
+            count - answered
+        ),
+        Failure::Blocker => format!("{name} is up, but something is wrong: see above."),
+    }
 }
 
 /// Formats the closing lines of a run's output. `table` is shown if a member has responded.
 pub fn summary(state: &RunView, ended: Ended, table: &str, paint: Paint, verbose: bool) -> String {
     let mut out = String::new();
     let Some(started) = &state.started else { return out };
+    let verdict = RunVerdict::new(state, ended);
     let is_check = started.intent == Intent::Check;
     if is_check && (verbose || !super::check::all_match(state)) {
         out.push_str(&super::check::report(state, paint));
     }
 
-    let is_brief = is_check && !verbose && matches!(ended, Ended::Well | Ended::WithFindings);
+    let is_brief = is_check && !verbose && matches!(verdict, RunVerdict::Up { .. });
     if is_brief {
         out.push_str("For the member table and each check, add -v.\n");
         write_kubeadm(state, &mut out);
     } else if started.intent == Intent::Up && !verbose && state.is_routine() {
         write_kubeadm(state, &mut out);
-    } else if state.nodes.iter().any(|n| n.member.is_some()) {
+    } else if state.answered() > 0 {
         write_proofs(state, table, &mut out);
     }
 
     for reminder in state.reminders() {
         let _ = writeln!(out, "{} {reminder}", paint.warning("!"));
     }
-    let _ = writeln!(out, "{}", describe_result(state, started, ended, paint));
+    let _ = writeln!(out, "{}", describe_result(state, started, verdict, paint));
     out
 }
 
-fn describe_result(state: &RunView, started: &RunStarted, ended: Ended, paint: Paint) -> String {
-    let is_change = matches!(started.intent, Intent::Up | Intent::Reset);
-    match ended {
-        Ended::Well if started.intent == Intent::Up => {
-            let verdict = verdict(state, started, ended);
-            let steps = started.steps.iter().chain([&Step::Members]);
-            let changes: usize = steps.map(|step| state.changed(*step).count()).sum();
-            let prefix = if changes == 0 { "No changes. " } else { "" };
-            let duration = units::seconds(state.judged_ms.unwrap_or(state.ms));
-            let result = format!("{prefix}{verdict} Done in {duration}.");
-            match state.application_problems().next() {
-                Some(problem) => paint.warning(&format!("! {result} {}", problem.says)),
-                None => paint.green(&format!("✓ {result}")),
-            }
+fn describe_result(
+    state: &RunView,
+    started: &RunStarted,
+    verdict: RunVerdict,
+    paint: Paint,
+) -> String {
+    let mut result = describe(state, verdict);
+    if started.intent == Intent::Up && matches!(verdict, RunVerdict::Up { .. }) {
+        let mut steps = started.steps.iter().chain([&Step::Members]);
+        let has_changes = steps.any(|step| state.changed(*step).next().is_some());
+        let prefix = if has_changes { "" } else { "No changes. " };
+        let duration = units::seconds(state.judged_ms.unwrap_or(state.ms));
+        result = format!("{prefix}{result} Done in {duration}.");
+        if let Some(problem) = state.application_problems().next() {
+            result = format!("{result} {}", problem.says);
         }
-        Ended::Well => paint.green(&format!("✓ {}", verdict(state, started, ended))),
-        Ended::Stopped | Ended::Incomplete | Ended::WithFindings if is_change => {
-            describe_unfinished(state, started, ended, paint)
+    }
+
+    match verdict {
+        RunVerdict::Stopped | RunVerdict::Unfinished => {
+            describe_unfinished(state, started, verdict, paint)
         }
-        // Degraded: writes still work.
-        Ended::Incomplete if has_quorum(state) => {
-            paint.warning(&format!("! {}", verdict(state, started, ended)))
+        RunVerdict::Reset | RunVerdict::Up { concern: None, .. } => {
+            paint.green(&format!("✓ {result}"))
         }
-        Ended::WithFindings => paint.warning(&format!("! {}", verdict(state, started, ended))),
-        _ => paint.red(&format!("✗ {}", verdict(state, started, ended))),
+        RunVerdict::Up { .. } | RunVerdict::Failed { has_quorum: true, .. } => {
+            paint.warning(&format!("! {result}"))
+        }
+        RunVerdict::Refused | RunVerdict::Failed { .. } => paint.red(&format!("✗ {result}")),
     }
 }
 
@@ -319,12 +287,11 @@ pub fn proof_lines(state: &RunView) -> Vec<String> {
 fn describe_unfinished(
     state: &RunView,
     started: &RunStarted,
-    ended: Ended,
+    verdict: RunVerdict,
     paint: Paint,
 ) -> String {
-    let blockers = state.findings.iter().filter(|f| f.severity == Severity::Stop);
-    let problems: Vec<_> = blockers.filter(|f| f.id != FindingId::Unfinished).collect();
-    let mut out = format!("{}\n", unfinished_headline(state, ended, problems.len(), paint));
+    let problems: Vec<_> = state.blockers().collect();
+    let mut out = format!("{}\n", unfinished_headline(state, verdict, problems.len(), paint));
 
     if let Some(observed) = state.final_state() {
         let _ = writeln!(out, "  now       {}", observed.says);
@@ -344,7 +311,12 @@ fn describe_unfinished(
     out
 }
 
-fn unfinished_headline(state: &RunView, ended: Ended, problems: usize, paint: Paint) -> String {
+fn unfinished_headline(
+    state: &RunView,
+    verdict: RunVerdict,
+    problems: usize,
+    paint: Paint,
+) -> String {
     let failed: Vec<_> = state
         .nodes
         .iter()
@@ -354,8 +326,8 @@ fn unfinished_headline(state: &RunView, ended: Ended, problems: usize, paint: Pa
         })
         .collect();
 
-    match (ended, problems) {
-        (Ended::Stopped, _) => paint.warning("! Stopped, as you asked."),
+    match (verdict, problems) {
+        (RunVerdict::Stopped, _) => paint.warning("! Stopped, as you asked."),
         _ if !failed.is_empty() => paint.red(&format!("✗ Not finished: {}.", failed.join(", "))),
         (_, 0) => paint.red("✗ Not finished."),
         (_, 1) => paint.red("✗ Not finished: fix the problem above first."),

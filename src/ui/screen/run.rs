@@ -9,7 +9,6 @@ pub mod pacing;
 pub mod pages;
 pub mod polls;
 pub mod problems;
-pub(crate) mod verification;
 pub mod widgets;
 
 pub use self::{

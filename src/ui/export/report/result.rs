@@ -9,30 +9,27 @@ use super::super::{
 };
 use crate::{
     event::{Ended, Intent, table::member_table},
-    ui::plain::summary::{outcome_line, verdict},
+    ui::plain::summary::{describe, outcome_line},
 };
 
 /// The last run that has learned something about the cluster, unlike one that was left at its review.
 pub(super) fn latest_run(runs: &[RunRecord]) -> Option<&RunRecord> {
     let is_conclusive = |run: &&RunRecord| {
-        run.state.went
-            || run.state.nodes.iter().any(|node| node.member.is_some())
-            || run.state.change_since_verdict().is_some()
+        run.state.went || run.state.answered() > 0 || run.state.change_since_verdict().is_some()
     };
     runs.iter().rfind(is_conclusive).or(runs.last())
 }
 
 pub(super) fn render(latest: &RunRecord, total_runs: usize, has_work_by_hand: bool) -> String {
     let run = &latest.state;
-    let has_succeeded = matches!(run.ended, Some(Ended::Well | Ended::WithFindings));
     let (Some(status), Some(started)) = (run.change_since_verdict(), &run.started) else {
-        let symbol = if has_succeeded { '✓' } else { '✗' };
-        let headline = match run.started.as_ref() {
+        let symbol = if run.succeeded() { '✓' } else { '✗' };
+        let headline = match run.verdict() {
             // Its duration is not that of the whole lab, or would compete with the time of the work.
-            Some(started)
+            Some(verdict)
                 if (total_runs > 1 || has_work_by_hand) && run.ended == Some(Ended::Well) =>
             {
-                verdict(run, started, Ended::Well)
+                describe(run, verdict)
             }
             _ => outcome_line(run),
         };

@@ -324,7 +324,7 @@ impl Context {
 
     /// Whether the run succeeded, with or without findings.
     pub fn succeeded(&self) -> bool {
-        matches!(self.run.ended, Some(Ended::Well | Ended::WithFindings))
+        self.run.succeeded()
     }
 
     /// Whether the run ended only because the user chose to stop it.

@@ -6,13 +6,13 @@ use super::findings;
 use crate::{
     cluster::MemberName,
     event::{
-        Ended, Finding, Severity, Step, TaskOutcome,
+        Ended, Finding, Step, TaskOutcome,
         observation::NodeSeen,
         state::{Link, NodeState},
         words::list,
     },
     logic::{
-        findings::{Diagnosis, FindingId, Fix, Tag, has_tag, placeholder},
+        findings::{Diagnosis, Fix, Tag, has_tag, placeholder},
         run_view::RunView,
     },
     ui::screen::frame::{Context, command_line},
@@ -77,11 +77,7 @@ pub fn problems(cx: &Context) -> Vec<Problem> {
 }
 
 fn blocking_findings(run: &RunView) -> Vec<Problem> {
-    let mut blockers: Vec<_> = run
-        .findings
-        .iter()
-        .filter(|finding| finding.severity == Severity::Stop && finding.id != FindingId::Unfinished)
-        .collect();
+    let mut blockers: Vec<_> = run.blockers().collect();
     // Findings with a fix that continues without the lost members come first: that fix is more
     // useful than the report that a machine is unreachable.
     blockers.sort_by_key(|finding| {

@@ -4,7 +4,10 @@ use crate::{
     base::units,
     cluster::ClusterName,
     event::{Finding, Intent, words::number},
-    logic::findings::{FindingId, ManualStep},
+    logic::{
+        findings::{FindingId, ManualStep},
+        run_view::verdict::{Proof, RunVerdict},
+    },
     ui::screen::{
         Model,
         cluster::live::findings::{self, application_problems},
@@ -13,11 +16,7 @@ use crate::{
             command_line::{self, lab_command},
         },
         lab::additions,
-        run::{
-            polls, problems,
-            verification::{VerificationLevel, verification_level},
-            widgets::member_table,
-        },
+        run::{polls, problems, widgets::member_table},
     },
 };
 
@@ -85,22 +84,19 @@ fn verdict(model: &Model, name: &ClusterName) -> String {
     let total = model.run.nodes.len();
     let time = model.verdict_time().map_or_default(|time| format!(" at {time}"));
     let duration = units::duration(model.finished_ms.unwrap_or(model.run.ms));
-    match verification_level(&model.run) {
-        VerificationLevel::Healthy | VerificationLevel::Consistent
-            if !application_problems(model, &model.live).is_empty() =>
-        {
-            format!("{name} is up{time}, but needs attention. Done in {duration}.")
+    let Some(RunVerdict::Up { proof, all_agree: true, .. }) = model.run.verdict() else {
+        return format!("{name} needs attention: not every member could be checked{time}.");
+    };
+
+    // The applications may have got new files since the verdict.
+    let state = match proof {
+        _ if !application_problems(model, &model.live).is_empty() => {
+            format!("up{time}, but needs attention")
         }
-        VerificationLevel::Healthy => {
-            format!("{name} is healthy: {total} of {total} members up{time}. Done in {duration}.")
-        }
-        VerificationLevel::Consistent => {
-            format!("{name} is up: {total} of {total} members agree{time}. Done in {duration}.")
-        }
-        VerificationLevel::Unverified => {
-            format!("{name} needs attention: not every member could be checked{time}.")
-        }
-    }
+        Proof::Write => format!("healthy: {total} of {total} members up{time}"),
+        Proof::Answers => format!("up: {total} of {total} members agree{time}"),
+    };
+    format!("{name} is {state}. Done in {duration}.")
 }
 
 fn next_commands(model: &Model) -> Vec<String> {

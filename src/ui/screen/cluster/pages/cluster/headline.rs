@@ -6,17 +6,17 @@ use crate::{
     cluster::fault_tolerance,
     event::{Intent, words::number},
     logic::{
-        run_view::cluster::ClusterHealth,
+        run_view::{
+            cluster::ClusterHealth,
+            verdict::{Proof, RunVerdict},
+        },
         status::{Health, healthy_sentences},
     },
     ui::screen::{
         cluster::{Live, live::findings},
         frame::Context,
         kit::{Theme, text},
-        run::{
-            polls,
-            verification::{VerificationLevel, verification_level},
-        },
+        run::polls,
     },
 };
 
@@ -63,7 +63,10 @@ pub(super) fn wrap(
 fn sentences(cx: &Context) -> [String; 2] {
     let cluster = cx.cluster();
     let total = cluster.voters().count();
-    let is_proved = cx.succeeded() && verification_level(&cx.run) == VerificationLevel::Healthy;
+    let is_proved = matches!(
+        cx.run.verdict(),
+        Some(RunVerdict::Up { proof: Proof::Write, all_agree: true, .. })
+    );
     let unanswered =
         cx.run.status.as_ref().filter(|(_, status)| status.health() == Health::Unknown);
 

@@ -142,8 +142,7 @@ fn note_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
 }
 
 fn conclusion(cx: &Context) -> String {
-    let is_fresh = |node: &NodeState| node.seen.as_ref().is_some_and(|seen| seen.there.is_empty());
-    if cx.run.nodes.iter().all(is_fresh) && findings(cx).next().is_none() {
+    if cx.run.nodes.iter().all(NodeState::is_fresh) && findings(cx).next().is_none() {
         "Nothing is in the way.".to_owned()
     } else {
         deletion_note(cx)

@@ -1,0 +1,56 @@
+use super::*;
+use crate::{
+    event::{Observation, RunEvent},
+    logic::{record::Record, run_view::tests::records},
+};
+
+const CHECK: &str = include_str!("../../../../tests/fixtures/logs/v1-check.ndjson");
+const SETUP: &str = include_str!("../../../../tests/fixtures/logs/v1-healthy.ndjson");
+const FAILED_SETUP: &str = include_str!("../../../../tests/fixtures/logs/v1-failure.ndjson");
+
+/// The view after the records that `keep` selects.
+fn fold(log: &str, keep: impl Fn(&Record) -> bool) -> RunView {
+    let mut view = RunView::default();
+    records(log).filter(keep).for_each(|record| view.apply(&record));
+    view
+}
+
+fn is_read_back(record: &Record) -> bool {
+    matches!(record.event, RunEvent::Seen { what: Observation::Read { .. } })
+}
+
+fn is_first_answer(record: &Record) -> bool {
+    matches!(&record.event, RunEvent::Seen { what: Observation::Member(answer) }
+        if answer.node.as_str().ends_with('1'))
+}
+
+#[test]
+fn only_a_value_that_was_read_back_proves_that_writes_work() {
+    let up = |proof| Some(RunVerdict::Up { proof, all_agree: true, concern: None });
+    assert_eq!(fold(SETUP, |_| true).verdict(), up(Proof::Write));
+    assert_eq!(fold(SETUP, |record| !is_read_back(record)).verdict(), up(Proof::Answers));
+    assert_eq!(fold(CHECK, |_| true).verdict(), up(Proof::Answers));
+}
+
+#[test]
+fn a_member_that_has_not_answered_does_not_agree() {
+    let verdict = fold(CHECK, |record| !is_first_answer(record)).verdict();
+    assert!(matches!(verdict, Some(RunVerdict::Up { all_agree: false, .. })), "{verdict:?}");
+}
+
+#[test]
+fn a_change_that_fails_is_unfinished_and_a_check_names_the_clusters_state() {
+    let setup = fold(FAILED_SETUP, |_| true);
+    assert_eq!(setup.verdict(), Some(RunVerdict::Unfinished));
+    assert_eq!(RunVerdict::new(&setup, Ended::Stopped), RunVerdict::Stopped);
+
+    let failed = |failure| RunVerdict::Failed { failure, has_quorum: true };
+    let check = fold(CHECK, |_| true);
+    assert_eq!(RunVerdict::new(&check, Ended::Incomplete), failed(Failure::Blocker));
+
+    let mut check = fold(CHECK, |record| !is_first_answer(record));
+    let started = check.started.clone().unwrap();
+    let what = Observation::Existing { cluster: started.cluster_id, members: started.members };
+    check.apply(&Record::new(check.ms, RunEvent::Seen { what }));
+    assert_eq!(RunVerdict::new(&check, Ended::Incomplete), failed(Failure::Degraded));
+}
