@@ -501,3 +501,66 @@ fn only_the_deciding_module_removes_findings() {
         assert!(removals.is_empty(), "{path}: make this a rule of `decide`: {removals:#?}");
     }
 }
+
+/// The text up to the parenthesis that closes a call.
+fn arguments(rest: &str) -> &str {
+    let mut depth = 1;
+    let end = rest.find(|c| {
+        depth += i32::from(c == '(') - i32::from(c == ')');
+        depth == 0
+    });
+    &rest[..end.unwrap_or(rest.len())]
+}
+
+/// The statements in `code` that pass on all findings but those of a certain kind.
+fn exclusions_of_findings(code: &str) -> Vec<&str> {
+    let kinds = ["FindingId::", "Key::", "Tag::"];
+    let names_kind = |text: &str| kinds.iter().any(|kind| text.contains(kind));
+    let is_negated = |test: &str| test.contains("!= FindingId::") || test.contains(" !");
+    let excludes = |statement: &&str| {
+        let filter = statement.split_once(".filter(").map(|(_, rest)| arguments(rest));
+        let mut empty_arms = statement.split_inclusive("=>").zip(statement.split("=>").skip(1));
+        filter.is_some_and(|test| names_kind(test) && is_negated(test))
+            || empty_arms.any(|(pattern, value)| {
+                let value = value.trim_start_matches(['{', ' ', '\n']);
+                pattern.contains("== FindingId::") && value.starts_with("Vec::new()")
+            })
+    };
+    code.split(';').filter(excludes).map(str::trim).collect()
+}
+
+/// A front end may move a finding to another place, but all of them show the same findings.
+#[test]
+fn no_front_end_hides_a_kind_of_finding() {
+    for sample in [
+        "all.filter(|f| f.id != FindingId::NoAnswer)",
+        "all.filter(|f| !f.is(Key::NO_READ))",
+        "Found { f } if f.id == FindingId::NoAnswer && is_fresh(f) => {\n Vec::new() }",
+    ] {
+        assert_eq!(exclusions_of_findings(sample), [sample]);
+    }
+    assert_eq!(exclusions_of_findings("all.filter(|f| f.id == FindingId::NoAnswer)"), [""; 0]);
+
+    let moved = [
+        // The user has accepted a plan's costs, so they are no problems.
+        ("src/ui/export/report.rs", "Tag::Cost"),
+        // Each of these has a row of its own on the page.
+        ("src/ui/screen/cluster/live/findings.rs", "Key::OLDER_FOLDER"),
+        ("src/ui/screen/lab/pages/by_hand.rs", "FindingId::StartWaits"),
+        ("src/ui/screen/run/pages/review/setup.rs", "FindingId::FirewallRules"),
+        // This one only chooses which problems get the node's differences.
+        ("src/ui/screen/run/problems.rs", "Tag::Local"),
+    ];
+    let mut unused = BTreeSet::from(moved);
+    for (path, code) in
+        ["src/ui", "src/cli"].iter().flat_map(|dir| product_files(&root().join(dir)))
+    {
+        for statement in exclusions_of_findings(&code) {
+            let entry = moved.iter().find(|(file, kind)| *file == path && statement.contains(kind));
+            let entry = entry
+                .unwrap_or_else(|| panic!("{path}: make this a rule of `decide`: {statement}"));
+            unused.remove(entry);
+        }
+    }
+    assert!(unused.is_empty(), "{unused:?}");
+}

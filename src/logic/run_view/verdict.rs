@@ -117,6 +117,20 @@ impl RunView {
         blockers.filter(|finding| finding.id != FindingId::Unfinished)
     }
 
+    /// Whether the verdict says all that `finding` does: the state after an unfinished run, or that
+    /// a node has no etcd, because its cluster is not set up yet.
+    pub fn is_part_of_verdict(&self, finding: &Finding) -> bool {
+        if finding.id != FindingId::NoAnswer {
+            return finding.id == FindingId::Unfinished;
+        }
+        let node = finding.node.as_ref().and_then(|name| self.node(name));
+        let RunVerdict::Failed { failure, .. } = RunVerdict::new(self, Ended::Incomplete) else {
+            return false;
+        };
+        node.is_some_and(NodeState::is_fresh)
+            && matches!(failure, Failure::FreshNodes | Failure::NotSetUp | Failure::EarlierAttempt)
+    }
+
     /// The number of members that have answered the run's verification.
     pub fn answered(&self) -> usize {
         self.nodes.iter().filter(|node| node.member.is_some()).count()

@@ -12,7 +12,7 @@ use crate::{
         words::list,
     },
     logic::{
-        findings::{FindingId, is_fault},
+        findings::is_fault,
         record::{Detail, Record},
         run_view::{RunView, changes::Changes},
     },
@@ -149,14 +149,8 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
             .iter()
             .map(|line| rows.format(node.as_str(), task.step.id(), &format!("| {line}")))
             .collect(),
-        // On a node where nothing is set up, etcd is not expected to answer.
-        RunEvent::Found { finding }
-            if finding.id == FindingId::NoAnswer && is_on_fresh_node(state, finding) =>
-        {
-            Vec::new()
-        }
-        // The summary prints this finding.
-        RunEvent::Found { finding } if finding.id == FindingId::Unfinished => Vec::new(),
+        // The summary prints the verdict.
+        RunEvent::Found { finding } if state.is_part_of_verdict(finding) => Vec::new(),
         RunEvent::Found { finding } => {
             let mut earlier = state.findings.iter().filter(|f| f.id == finding.id && *f != finding);
             format_finding_after(finding, earlier.next(), paint)
@@ -246,11 +240,6 @@ pub fn format_change(changes: &Changes, ms: u64, paint: Paint) -> Option<String>
     let (number, row) = changes.current()?;
     let title = paint.bold(&format!("Change {number} of {}: {}", changes.len(), row.change.title));
     Some(format!("{:>6}  {title} ({})", units::short_duration(ms), changes.describe_count()))
-}
-
-fn is_on_fresh_node(state: &RunView, finding: &Finding) -> bool {
-    let node = finding.node.as_ref().and_then(|name| state.node(name));
-    node.and_then(|n| n.seen.as_ref()).is_some_and(|seen| seen.there.is_empty())
 }
 
 fn format_header(state: &RunView, paint: Paint) -> Vec<String> {

@@ -1,7 +1,11 @@
 use super::*;
 use crate::{
     event::{Observation, RunEvent},
-    logic::{record::Record, run_view::tests::records},
+    logic::{
+        findings::{found, values},
+        record::Record,
+        run_view::tests::records,
+    },
 };
 
 const CHECK: &str = include_str!("../../../../tests/fixtures/logs/v1-check.ndjson");
@@ -53,4 +57,21 @@ fn a_change_that_fails_is_unfinished_and_a_check_names_the_clusters_state() {
     let what = Observation::Existing { cluster: started.cluster_id, members: started.members };
     check.apply(&Record::new(check.ms, RunEvent::Seen { what }));
     assert_eq!(RunVerdict::new(&check, Ended::Incomplete), failed(Failure::Degraded));
+}
+
+#[test]
+fn a_silent_node_is_part_of_the_verdict_only_if_there_is_no_cluster() {
+    let is_survey =
+        |record: &Record| matches!(record.event, RunEvent::Seen { what: Observation::Node(_) });
+    let is_start = |record: &Record| matches!(record.event, RunEvent::RunStarted(_));
+    let is_part = |mut view: RunView| {
+        records(SETUP).filter(is_survey).take(5).for_each(|fresh| view.apply(&fresh));
+        assert!(view.nodes.iter().all(NodeState::is_fresh));
+        let silent = found(Key::NO_ANSWER_UNEXPLAINED, Some(&view.nodes[0].plan.name), values!());
+        view.is_part_of_verdict(&silent.finding())
+    };
+
+    assert!(is_part(fold(CHECK, is_start)));
+    assert!(!is_part(fold(SETUP, is_start)), "a setup has failed");
+    assert!(!is_part(fold(CHECK, |record| !is_first_answer(record))), "the others answer");
 }
