@@ -5,6 +5,7 @@ use divan::{Bencher, black_box};
 use quorate::{
     event::{RunEvent, TaskId},
     logic::record::Record,
+    runtime::history::run_log_reader::parse_event,
     ui::screen::{Model, Msg, update, view},
 };
 use ratatui::{Terminal, backend::TestBackend};
@@ -17,7 +18,7 @@ fn main() {
 
 fn model_at(ms: u64) -> Model {
     let mut model = Model::default();
-    for record in LOG.lines().filter_map(|line| serde_json::from_str::<Record>(line).ok()) {
+    for record in LOG.lines().filter_map(parse_event) {
         if record.ms <= ms {
             update(&mut model, Msg::Run(Box::new(record)));
         }

@@ -264,6 +264,12 @@ fn no_module_uses_a_higher_layer_or_more_than_its_row_allows() {
         if module == "logic::findings" {
             paths.remove("finding_values");
         }
+        // An event carries a survey's results, and tests read their sample logs as the program does.
+        if module == "event" {
+            paths.retain(|path| !path.starts_with("logic::survey::"));
+        } else if module == "logic::run_view" {
+            paths.remove("runtime::history::run_log_reader::parse_event");
+        }
         for path in paths {
             let is_used = |(other, _): &&(String, String)| {
                 format!("{path}::").starts_with(&format!("{other}::"))

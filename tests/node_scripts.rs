@@ -287,7 +287,7 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
         tools: ["etcdctl", "etcdutl"].map(str::to_owned).into(),
         ..process
     });
-    foreign.queries.running.found_mut().unwrap().version = Some(RELEASE);
+    foreign.queries.running.found_mut().unwrap().version = RELEASE;
     let foreign = NodeContext { facts: &foreign, ..*node };
     for kind in [ChangeKind::PrepareTls, ChangeKind::BackUp, ChangeKind::MoveToTls] {
         let change = Change { version: Some(RELEASE), ..Change::for_nodes(kind, Vec::new()) };

@@ -6,7 +6,9 @@ use std::{
     path::Path,
 };
 
-use quorate::{event::RunEvent, logic::record::Record};
+use quorate::{
+    event::RunEvent, logic::record::Record, runtime::history::run_log_reader::parse_event,
+};
 
 use super::Result;
 
@@ -34,8 +36,7 @@ const GAP_MS: u64 = 5;
 /// Writes a log of `events` events, which starts and ends like a real setup.
 pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
     let real = include_str!("../../tests/fixtures/screens/earlier-demo.ndjson").lines();
-    let real: Vec<Record> =
-        real.map(serde_json::from_str).collect::<std::result::Result<_, _>>()?;
+    let real: Vec<Record> = real.filter_map(parse_event).collect();
     let is_end =
         |s: &Record| matches!(s.event, RunEvent::Judged { .. } | RunEvent::RunEnded { .. });
     let end = real.iter().position(is_end).ok_or("no verdict")?;

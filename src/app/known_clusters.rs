@@ -359,12 +359,13 @@ fn describe_outcome(run: &RunView) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::runtime::history::run_log_reader::parse_event;
 
     fn run(intent: Intent, went: bool, ended: Option<Ended>) -> RunView {
         let log = include_str!("../../tests/fixtures/screens/healthy.ndjson");
         let mut run = RunView::default();
         for line in log.lines() {
-            run.apply(&serde_json::from_str(line).unwrap());
+            run.apply(&parse_event(line).unwrap());
         }
         run.state.started.as_mut().unwrap().intent = intent;
         (run.state.went, run.state.ended) = (went, ended);

@@ -23,7 +23,7 @@ use crate::{
         connect::{Client, client_status::ClientStatus, members_ca::MembersCa},
         findings::{Diagnosis, FindingId, Findings, Key, Occasion, decide, found, values},
         reconcile::{KnownCluster, tls_move_finding, unfinished_restore},
-        status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Obstacle, Reach, Readings, Status},
+        status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Obstacle, Reach, Status},
         status_checks::{node_report::NodeReport, served::ServedCertificates},
         steps::backup::status::BackupStatus,
         survey::endpoint::{Endpoint, Port},
@@ -357,7 +357,6 @@ fn switched_off_answers(loaded: &LoadedCluster) -> MemberAnswers {
         response: Err(NoAnswer::new(NoAnswerKind::Other, "the machine is switched off")),
         quota_bytes: None,
         cause: None,
-        readings: Readings::default(),
         reach: Reach::Direct,
     };
     let status = Status { members: loaded.cluster.members.iter().map(member).collect() };

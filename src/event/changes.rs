@@ -172,7 +172,7 @@ impl ChangeProgress {
         match event {
             RunEvent::RunStarted(_) => *self = Self::default(),
             RunEvent::Seen { what: Observation::Node(seen) } if !self.has_reports => {
-                let status = if seen.runs() { VoterStatus::Serving } else { VoterStatus::Down };
+                let status = if seen.is_running { VoterStatus::Serving } else { VoterStatus::Down };
                 upsert(&mut self.surveyed, &seen.node, status);
                 if !self.voters.is_empty() {
                     upsert(&mut self.voters, &seen.node, status);

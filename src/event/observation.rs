@@ -3,7 +3,13 @@
 use serde::{Deserialize, Serialize};
 
 use super::MemberPlan;
-use crate::cluster::{Address, ClusterId, EtcdVersion, MemberId, MemberName};
+use crate::{
+    cluster::{Address, ClusterId, EtcdVersion, MemberId, MemberName},
+    logic::survey::{
+        MemberAnswer,
+        trace::{Trace, with_phrases},
+    },
+};
 
 /// A fact observed during a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -12,7 +18,7 @@ pub enum Observation {
     /// A node's survey result.
     Node(NodeSeen),
     /// A member's status, queried directly.
-    Member(MemberSeen),
+    Member(MemberAnswer),
     /// One member connected to another's peer port, using its own certificate.
     Path(PathSeen),
     /// A test value was written through the member `by`.
@@ -82,19 +88,18 @@ pub struct NodeSeen {
     pub free_bytes: u64,
     /// How far the node's clock is ahead of the local clock.
     pub ahead_ms: i64,
-    /// Descriptions of anything already set up on the node; empty on a fresh one.
-    pub there: Vec<String>,
+    /// Whether the node has an etcd process.
+    pub is_running: bool,
+    /// What is already set up on the node.
+    #[serde(flatten, with = "with_phrases")]
+    pub traces: Vec<Trace>,
 }
 
 impl NodeSeen {
-    /// The entry in `there` for a node that runs etcd.
-    pub const RUNS: &str = "etcd is running";
-
-    /// Whether etcd was running during the survey.
+    /// Whether the node has no part of a setup.
     #[must_use]
-    pub fn runs(&self) -> bool {
-        // Release 0.1 wrote "etcd runs".
-        self.there.iter().any(|there| there == Self::RUNS || there == "etcd runs")
+    pub fn is_fresh(&self) -> bool {
+        self.traces.is_empty()
     }
 }
 
@@ -104,43 +109,6 @@ pub fn room(bytes: u64) -> String {
     match bytes / 1_000_000_000 {
         0 => format!("{} MB", bytes / 1_000_000),
         gigabytes => format!("{gigabytes} GB"),
-    }
-}
-
-/// The status that a member reports when queried directly.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct MemberSeen {
-    pub node: MemberName,
-    pub cluster: ClusterId,
-    pub id: MemberId,
-    /// `None` if the member knows of no leader.
-    pub leader: Option<MemberId>,
-    /// The Raft term.
-    pub term: u64,
-    pub version: EtcdVersion,
-    pub db_bytes: u64,
-    /// Whether a linearizable read succeeded.
-    pub reads: bool,
-    /// The response time.
-    pub took_us: u64,
-    /// The member list according to this member.
-    pub knows: Vec<KnownMember>,
-    /// The errors and alarms that the member reports.
-    #[serde(default)]
-    pub errors: Vec<String>,
-}
-
-impl MemberSeen {
-    /// Whether the member lists itself as a learner, which has no vote and refuses reads.
-    pub(crate) fn is_learner(&self) -> bool {
-        self.knows.iter().any(|member| member.id == self.id && member.learner)
-    }
-
-    /// Whether the member reports an alarm such as `NOSPACE`. Every member reports all of the
-    /// cluster's alarms.
-    #[must_use]
-    pub fn has_alarm(&self, kind: &str) -> bool {
-        self.errors.iter().any(|error| error.contains(kind))
     }
 }
 

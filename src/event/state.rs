@@ -174,7 +174,7 @@ impl RunState {
             self.update_node(node, |n| {
                 if let Some(member) = &mut n.member {
                     member.leader = *leader;
-                    member.term = *term;
+                    member.term = Some(*term);
                 }
             });
         }

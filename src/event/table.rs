@@ -68,7 +68,7 @@ pub fn predicted(members: &[(MemberName, Address, MemberId)]) -> Vec<KnownMember
 #[must_use]
 pub fn observed(state: &RunState) -> Option<String> {
     let seen = state.nodes.iter().find_map(|node| node.member.as_ref())?;
-    Some(member_table(&seen.knows, seen.version.knows_learners()))
+    Some(member_table(&seen.members, seen.version.knows_learners()))
 }
 
 #[cfg(test)]

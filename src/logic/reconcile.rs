@@ -170,7 +170,7 @@ impl Inputs<'_> {
         Some(KnownCluster {
             cluster: etcd.cluster,
             members: etcd.members.clone(),
-            index: Some(etcd.index),
+            index: etcd.raft_index,
             file,
             has_pending_changes: !differences.is_empty() && !is_older_file,
             accepts_old_ca,

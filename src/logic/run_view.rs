@@ -38,7 +38,7 @@ use crate::{
     cluster::{EtcdVersion, MemberName},
     event::{
         Ended, Finding, Intent, Observation, RunEvent, RunStarted, RunState, Step, StepOutcome,
-        TaskId, TaskPlan, drill::Drilled, observation::NodeSeen, state::TaskState,
+        TaskId, TaskPlan, drill::Drilled, state::TaskState,
     },
     logic::{
         findings::{Diagnosis, FindingId, Fix, Key, Progress, Tag, UNKNOWN_CLUSTER, resolve},
@@ -269,7 +269,8 @@ impl RunView {
         let mut surveys = self.state.nodes.iter().filter_map(|node| node.seen.as_ref());
         // The etcd in an unfinished lab is the student's own, from an earlier visit.
         let continues_lab = self.course.is_some() && self.has_no_cluster();
-        self.was_running = surveys.any(NodeSeen::runs) && !continues_lab && !self.starts_over();
+        self.was_running =
+            surveys.any(|seen| seen.is_running) && !continues_lab && !self.starts_over();
 
         if !self.changes.is_empty() {
             resolve(&mut self.state.findings, Progress::Planned);

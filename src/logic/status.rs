@@ -22,16 +22,16 @@ pub use self::{
 use crate::{
     cluster::{Address, MemberId, fault_tolerance, quorum},
     event::{
-        observation::{KnownMember, MemberSeen},
+        observation::KnownMember,
         words::{all, capitalize, list, number},
     },
     logic::{
         findings::Diagnosis,
         steps::verify::{
             measurement::{is_at_quota, nearly_full, nearly_full_finding, unstarted_learner},
-            stall::{self, Stall},
+            stall::{self},
         },
-        survey::marker::Marker,
+        survey::{MemberAnswer, member_answer::Stall},
     },
 };
 
@@ -49,24 +49,13 @@ pub struct Status {
 pub struct MemberStatus {
     pub name: String,
     pub address: Address,
-    pub response: Result<MemberSeen, NoAnswer>,
+    pub response: Result<MemberAnswer, NoAnswer>,
     /// The maximum database size, if known.
     pub quota_bytes: Option<u64>,
     /// The diagnosis, if the member is down.
     pub cause: Option<DownCause>,
     #[serde(default)]
-    pub readings: Readings,
-    #[serde(default)]
     pub reach: Reach,
-}
-
-/// The measurements that a poll takes for the charts. They do not affect a member's health.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Readings {
-    /// The store's revision, which every write increases by one.
-    pub revision: Option<u64>,
-    /// How long the linearizable read took.
-    pub read_us: Option<u64>,
 }
 
 /// A [`ClusterHealth`] as exit codes, JSON and metrics have it.
@@ -97,7 +86,7 @@ impl Health {
 impl MemberStatus {
     /// Whether the member served a linearizable read.
     pub fn is_up(&self) -> bool {
-        self.response.as_ref().is_ok_and(|seen| seen.reads)
+        self.response.as_ref().is_ok_and(|seen| seen.serves_reads)
     }
 
     /// Why the member does not count as up, as a lower-case clause.
@@ -105,13 +94,13 @@ impl MemberStatus {
         match &self.response {
             Err(why) => Some(why.to_string()),
             Ok(_) if self.is_learner() => Some("it is a learner, and has no vote yet".to_owned()),
-            Ok(seen) => (!seen.reads).then(|| "it answers, but has no quorum".to_owned()),
+            Ok(seen) => (!seen.serves_reads).then(|| "it answers, but has no quorum".to_owned()),
         }
     }
 
     /// Learners refuse linearizable reads by design.
     pub fn is_learner(&self) -> bool {
-        self.response.as_ref().is_ok_and(MemberSeen::is_learner)
+        self.response.as_ref().is_ok_and(MemberAnswer::is_learner)
     }
 
     /// Whether the member answers, but its status is available only over SSH, or with a password.
@@ -147,10 +136,14 @@ impl MemberStatus {
     fn has_same_state(&self, other: &Self) -> bool {
         let has_same_response = match (&self.response, &other.response) {
             (Ok(ours), Ok(theirs)) => {
-                ours.reads == theirs.reads
+                ours.serves_reads == theirs.serves_reads
                     && ours.leader == theirs.leader
                     && ours.errors == theirs.errors
-                    && ours.knows == theirs.knows
+                    && ours.stall == theirs.stall
+                    && ours.is_denied() == theirs.is_denied()
+                    && ours.lacks_gateway == theirs.lacks_gateway
+                    && ours.has_other_ca == theirs.has_other_ca
+                    && ours.members == theirs.members
             }
             (Err(ours), Err(theirs)) => ours == theirs,
             _ => false,
@@ -166,11 +159,17 @@ impl MemberStatus {
     }
 
     pub fn stall(&self) -> Option<Stall> {
-        Stall::of(self.response.as_ref().ok()?)
+        self.response.as_ref().ok()?.stall
     }
 
-    fn has_alarm(&self, kind: &str) -> bool {
-        self.response.as_ref().is_ok_and(|seen| seen.has_alarm(kind))
+    /// The revision of a member that has answered.
+    pub fn revision(&self) -> Option<u64> {
+        self.response.as_ref().ok()?.revision
+    }
+
+    /// How long the linearizable read took, if it was measured.
+    pub fn read_us(&self) -> Option<u64> {
+        self.response.as_ref().ok()?.read_us
     }
 }
 
@@ -188,8 +187,8 @@ impl Status {
     /// The member list: from a consistent read, or the longest that any member knows.
     pub(crate) fn member_list(&self) -> &[KnownMember] {
         let seen = self.members.iter().filter_map(|member| member.response.as_ref().ok());
-        let newest = seen.max_by_key(|seen| (seen.reads, seen.knows.len()));
-        newest.map_or_default(|seen| seen.knows.as_slice())
+        let newest = seen.max_by_key(|seen| (seen.serves_reads, seen.members.len()));
+        newest.map_or_default(|seen| seen.members.as_slice())
     }
 
     /// For each member that is not up and has no cause yet, uses the finding about its slow machine
@@ -239,13 +238,13 @@ impl Status {
     fn count_voters(&self, predicate: impl Fn(&MemberStatus) -> bool) -> usize {
         let learners = self.member_list().iter().filter(|entry| entry.learner);
         let learners: BTreeSet<MemberId> = learners.map(|entry| entry.id).collect();
-        let is_voter = |seen: &MemberSeen| !learners.contains(&seen.id);
+        let is_voter = |seen: &MemberAnswer| !learners.contains(&seen.id);
         let voters =
             self.members.iter().filter(|member| member.response.as_ref().is_ok_and(is_voter));
         voters.filter(|member| predicate(member)).count()
     }
 
-    pub(crate) fn answers(&self) -> impl Iterator<Item = &MemberSeen> {
+    pub(crate) fn answers(&self) -> impl Iterator<Item = &MemberAnswer> {
         self.members.iter().filter_map(|member| member.response.as_ref().ok())
     }
 
@@ -257,8 +256,8 @@ impl Status {
     /// Whether a member that may be running was slow to answer, or did not.
     pub fn is_slow(&self) -> bool {
         self.members.iter().any(|member| match &member.response {
-            Ok(seen) if !seen.reads => !seen.is_learner(),
-            Ok(_) => member.stall().is_some() || member.readings.read_us > Some(SLOW_READ_US),
+            Ok(seen) if !seen.serves_reads => !seen.is_learner(),
+            Ok(seen) => seen.stall.is_some() || seen.read_us > Some(SLOW_READ_US),
             Err(error) => error.kind == NoAnswerKind::TimedOut && self.health() != Health::Unknown,
         })
     }
@@ -280,7 +279,7 @@ impl Status {
 
     /// The members that have answered only to the certificates on their nodes.
     pub fn with_other_ca(&self) -> Vec<&str> {
-        let has_other_ca = |seen: &MemberSeen| Marker::OldCa.is_on(seen);
+        let has_other_ca = |seen: &MemberAnswer| seen.has_other_ca;
         let members = self.members.iter().filter(|m| m.response.as_ref().is_ok_and(has_other_ca));
         members.map(|member| member.name.as_str()).collect()
     }
@@ -288,8 +287,9 @@ impl Status {
     /// Whether the database has reached its quota.
     pub fn is_full(&self) -> bool {
         self.members.iter().any(|member| {
-            let size = member.response.as_ref().map(|seen| seen.db_bytes);
-            member.has_alarm("NOSPACE") || size.is_ok_and(|db| is_at_quota(db, member.quota_bytes))
+            let answer = member.response.as_ref();
+            answer
+                .is_ok_and(|seen| seen.is_full() || is_at_quota(seen.db_bytes, member.quota_bytes))
         })
     }
 
@@ -300,7 +300,7 @@ impl Status {
 
     /// etcd refused a read because the certificate's user lacks the permission.
     pub fn has_authentication(&self) -> bool {
-        self.answers().any(|seen| Marker::AuthEnabled.is_on(seen))
+        self.answers().any(MemberAnswer::is_denied)
     }
 
     /// How many more members may fail before writes stop.
@@ -407,7 +407,7 @@ impl Status {
         if self.is_full() {
             return "No writes: the database is full.".to_owned();
         }
-        if self.members.iter().any(|member| member.has_alarm("CORRUPT")) {
+        if self.answers().any(MemberAnswer::is_corrupt) {
             return "No writes: the members' data differs.".to_owned();
         }
         if stall::blocks_all_writes(self.answers()) {
@@ -509,25 +509,19 @@ pub(crate) mod tests {
             response: response.clone().map(|reads| seen(entry, &list, reads)),
             quota_bytes: None,
             cause: None,
-            readings: Readings::default(),
             reach: Reach::Direct,
         });
         Status { members: members.collect() }
     }
 
-    fn seen(entry: &KnownMember, list: &[KnownMember], reads: bool) -> MemberSeen {
-        MemberSeen {
-            node: entry.name.parse().unwrap(),
-            cluster: ClusterId(1),
-            id: entry.id,
+    fn seen(entry: &KnownMember, list: &[KnownMember], reads: bool) -> MemberAnswer {
+        let version = EtcdVersion::new(3, 6, 17);
+        MemberAnswer {
             leader: Some(MemberId(1)),
-            term: 2,
-            version: EtcdVersion::new(3, 6, 17),
-            db_bytes: 0,
-            reads,
-            took_us: 0,
-            knows: list.to_vec(),
-            errors: Vec::new(),
+            term: Some(2),
+            serves_reads: reads,
+            members: list.to_vec(),
+            ..MemberAnswer::new(entry.name.parse().unwrap(), ClusterId(1), entry.id, version)
         }
     }
 
@@ -603,7 +597,7 @@ pub(crate) mod tests {
     }
 
     /// The headline and health after `change` to the third of three healthy members.
-    fn with_third(change: impl FnOnce(&mut MemberSeen)) -> (String, Health) {
+    fn with_third(change: impl FnOnce(&mut MemberAnswer)) -> (String, Health) {
         let mut status = status(&[Ok(true), Ok(true), Ok(true)]);
         change(status.members[2].response.as_mut().unwrap());
         status.exclude_strangers(None);
@@ -617,9 +611,9 @@ pub(crate) mod tests {
         let expected = (separate.to_owned(), Health::Degraded);
         assert_eq!(with_third(|seen| seen.cluster = ClusterId(2)), expected);
 
-        let split_off = |seen: &mut MemberSeen| {
+        let split_off = |seen: &mut MemberAnswer| {
             seen.leader = Some(seen.id);
-            seen.knows.drain(..2);
+            seen.members.drain(..2);
         };
         assert_eq!(with_third(split_off), expected);
 
@@ -630,8 +624,8 @@ pub(crate) mod tests {
     #[test]
     fn a_learner_is_called_a_learner() {
         let (headline, _) = with_third(|seen| {
-            seen.reads = false;
-            seen.knows[2].learner = true;
+            seen.serves_reads = false;
+            seen.members[2].learner = true;
         });
         assert!(headline.starts_with("n3 is a learner."), "{headline}");
     }
@@ -653,7 +647,7 @@ pub(crate) mod tests {
         let with_stall = |stall: Stall, count: usize| {
             let mut status = status(&[Ok(true), Ok(true), Ok(true)]);
             for member in &mut status.members[..count] {
-                stall.marker().add_to(member.response.as_mut().unwrap());
+                member.response.as_mut().unwrap().stall = Some(stall);
             }
             let found = status.findings();
             format!("{} {} {}", status.health().id(), found[0].finding().id, status.headline())
@@ -696,7 +690,7 @@ pub(crate) mod tests {
     fn a_learner_that_never_started_is_named_unless_the_file_has_its_node() {
         for (host, count) in [("10.0.0.9", 1), ("10.0.0.1", 0)] {
             let mut status = status(&[Ok(true)]);
-            status.members[0].response.as_mut().unwrap().knows.push(KnownMember {
+            status.members[0].response.as_mut().unwrap().members.push(KnownMember {
                 id: MemberId(9),
                 name: String::new(),
                 peer_urls: vec![format!("https://{host}:2380")],
@@ -712,7 +706,7 @@ pub(crate) mod tests {
     fn a_full_database_blocks_writes_with_all_members_up() {
         let mut full = status(&[Ok(true), Ok(true), Ok(true)]);
         let seen = full.members[0].response.as_mut().unwrap();
-        seen.errors.push("memberID:1 alarm:NOSPACE ".to_owned());
+        seen.add_error("memberID:1 alarm:NOSPACE ".to_owned());
         assert_eq!(full.health(), Health::NoWrites);
         assert_eq!(full.headline(), "No writes: the database is full.");
     }

@@ -169,7 +169,7 @@ impl Observed<'_> {
     /// Whether the members have another cluster ID than `cluster.lock`.
     fn has_new_id(&self) -> bool {
         self.locked_id.is_some_and(|locked| {
-            self.status.answers().any(|seen| seen.reads && seen.cluster != locked)
+            self.status.answers().any(|seen| seen.serves_reads && seen.cluster != locked)
         })
     }
 

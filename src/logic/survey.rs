@@ -15,7 +15,7 @@ pub mod interface;
 pub mod journal;
 pub mod listener;
 pub mod local_etcd;
-pub mod marker;
+pub mod member_answer;
 pub mod obstacles;
 pub mod path_problem;
 pub mod peer_ports;
@@ -31,11 +31,13 @@ pub mod service;
 pub mod settings;
 pub mod starter;
 pub mod tools;
+pub mod trace;
 pub mod wal;
 
 pub use self::{
     answer::Answer,
     facts::{Facts, ParseFactsError},
+    member_answer::MemberAnswer,
     queries::Queries,
 };
 

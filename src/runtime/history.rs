@@ -11,6 +11,7 @@ pub mod known;
 pub mod lab_record;
 pub mod last;
 pub mod lock;
+pub mod migrate;
 pub mod narration;
 pub mod paths;
 pub mod run_log;

@@ -23,7 +23,7 @@ use crate::{
     event::observation::KnownMember,
     logic::{
         findings::Diagnosis,
-        survey::{Facts, facts::RunningEtcd, records::FileVersion},
+        survey::{Facts, records::FileVersion},
     },
     runtime::fetch::{Certificates, RemoteKey},
 };
@@ -36,7 +36,7 @@ pub struct Discovery {
     /// The members that have to be asked at another address than their own.
     client_listeners: BTreeMap<MemberName, IpAddr>,
     /// The member list. Without a quorum, it comes from the members' settings and data.
-    pub running: RunningEtcd,
+    pub running: members::ListedCluster,
     /// Why quorate cannot take the cluster over, as a clause.
     pub obstacle: Option<String>,
     /// The fault that has to be repaired before any other change.

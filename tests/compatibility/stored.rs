@@ -21,9 +21,11 @@ use std::{
 
 use crossterm::event::KeyCode;
 use quorate::{
-    event::{RunEvent, RunState, Stamped},
-    logic::record::Record,
-    runtime::backup::Metadata,
+    event::RunState,
+    runtime::{
+        backup::Metadata,
+        history::{migrate::member::upgrade_status, run_log_reader::parse_event},
+    },
     ui::screen::{
         Context, Model, Msg, PageId, update, view,
         wizard::{answers::draft::Draft, pages::welcome::MenuItem},
@@ -106,17 +108,17 @@ fn says_all(new: &Value, old: &Value) -> bool {
 fn folded(log: &Path) -> RunState {
     let mut state = RunState::default();
     for line in text(log).lines() {
-        let stamped: Stamped = serde_json::from_str(line).unwrap();
-        let old: Value = serde_json::from_str(line).unwrap();
-        // The public type has no `detail`, and a detail need not have a public event.
-        let new = if old.get("detail").is_some() {
-            serde_json::to_value(serde_json::from_str::<Record>(line).unwrap()).unwrap()
-        } else {
-            assert_ne!(stamped.event, RunEvent::Unknown, "{line}");
-            serde_json::to_value(&stamped).unwrap()
-        };
+        let record = parse_event(line).unwrap();
+        let mut old: Value = serde_json::from_str(line).unwrap();
+        assert!(!record.is_unknown(), "{line}");
+
+        // A poll's readings have moved into its answers.
+        if old["detail"]["is"] == "status_polled" {
+            upgrade_status(&mut old["detail"]);
+        }
+        let new = serde_json::to_value(&record).unwrap();
         assert!(says_all(&new, &old), "{line}\nis read as\n{new}");
-        state.apply(stamped.ms, &stamped.event);
+        state.apply(record.ms, &record.event);
     }
     state
 }

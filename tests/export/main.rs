@@ -26,7 +26,11 @@ use std::{
 use quorate::{
     cluster::kubeadm,
     logic::record::Record,
-    runtime::history::{chapters::Chapter, narration::Narration, run_log_reader},
+    runtime::history::{
+        chapters::Chapter,
+        narration::Narration,
+        run_log_reader::{self, parse_event},
+    },
     ui::export::frames::{RenderOptions, render_picture},
 };
 use ratatui::buffer::Buffer;
@@ -68,7 +72,7 @@ fn read(path: &Path) -> String {
 
 fn events(log: &str) -> Vec<Record> {
     let lines = read(&root().join(log));
-    lines.lines().map(|line| serde_json::from_str(line).expect("an event")).collect()
+    lines.lines().map(|line| parse_event(line).expect("an event")).collect()
 }
 
 /// Returns a frame's rows as text, without trailing spaces.

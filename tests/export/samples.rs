@@ -12,6 +12,7 @@ use quorate::{
         student::Student,
         training::course::Course,
     },
+    runtime::history::run_log_reader::parse_event,
     ui::export::frames::{RenderOptions, render_frames},
 };
 
@@ -82,8 +83,7 @@ pub(crate) fn write_three_hundred_reports(class: &Path) {
 /// A healthy run that ends with 100,000 output events in ten seconds.
 pub(crate) fn flooded_run() -> Vec<Record> {
     let lines = include_str!("../fixtures/screens/healthy.ndjson").lines();
-    let mut events: Vec<Record> =
-        lines.map(|line| serde_json::from_str(line).expect("an event")).collect();
+    let mut events: Vec<Record> = lines.map(|line| parse_event(line).expect("an event")).collect();
     let end = events.pop().expect("an end");
     let output = events.iter().find(|record| matches!(record.event, RunEvent::Output { .. }));
     let output = output.expect("output").clone();

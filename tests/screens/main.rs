@@ -27,7 +27,7 @@ use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Step},
     logic::record::Record,
-    runtime::ssh::prompt::Prompt,
+    runtime::{history::run_log_reader::parse_event, ssh::prompt::Prompt},
     ui::{
         export::svg,
         screen::{
@@ -57,7 +57,7 @@ fn parse_once(log: &str) -> Arc<[Record]> {
         return Arc::clone(records);
     }
 
-    let parse = |line| serde_json::from_str::<Record>(line).expect("an event of a run");
+    let parse = |line| parse_event(line).expect("an event of a run");
     let records = log.lines().map(parse).collect();
     LOGS.lock().expect("the logs").insert(log.to_owned(), Arc::clone(&records));
     records

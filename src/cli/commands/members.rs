@@ -36,7 +36,7 @@ pub(crate) fn members(global: &GlobalArgs, target: &Target) -> Result<Exit> {
     let mut out = stream::stdout();
     match responder {
         Some(member) if global.json => {
-            serde_json::to_writer_pretty(&mut out, &member.knows)?;
+            serde_json::to_writer_pretty(&mut out, &member.members)?;
             writeln!(out)?;
         }
         Some(_) => writeln!(out, "{}", terminal_table(reporter.state()))?,

@@ -6,8 +6,9 @@ use crate::{
     cluster::MemberId,
     event::{
         By, Finding, Hint, MemberPlan, Remedy, Step, StepOutcome, TaskId, TaskOutcome, TaskPlan,
-        observation::{MemberSeen, NodeSeen, PathSeen},
+        observation::{NodeSeen, PathSeen},
     },
+    logic::survey::MemberAnswer,
 };
 
 /// The state of a node, accumulated from a run's events.
@@ -44,7 +45,7 @@ pub struct NodeState {
     /// The survey result.
     pub seen: Option<NodeSeen>,
     /// The status that the node's member reported.
-    pub member: Option<MemberSeen>,
+    pub member: Option<MemberAnswer>,
     /// The results of connecting to the other members.
     pub paths: Vec<PathSeen>,
     /// Whether the peer port responds, and whether the member has seen a leader.
@@ -221,7 +222,7 @@ impl NodeState {
     /// Whether the survey has found no part of a setup on the node.
     #[must_use]
     pub fn is_fresh(&self) -> bool {
-        self.seen.as_ref().is_some_and(|seen| seen.there.is_empty())
+        self.seen.as_ref().is_some_and(NodeSeen::is_fresh)
     }
 
     /// The latest outcome of `step`, if it has ended on this node.

@@ -29,7 +29,7 @@ use crate::{
         run_view::RunView,
         script::task_name,
         steps::verify::measurement::{FailedRequest, Measurements},
-        survey::Facts,
+        survey::{Facts, MemberAnswer},
     },
 };
 
@@ -63,7 +63,7 @@ fn has_failure_to_explain(state: &RunView, node: &NodeState) -> bool {
     let answers = |name| state.node(name).is_some_and(|node| node.member.is_some());
     failed_to_start(node)
         || (failed_task(node).is_some() && !has_problem(&state.diagnoses(), node))
-        || node.member.as_ref().is_some_and(|seen| !seen.reads)
+        || node.member.as_ref().is_some_and(|seen| !seen.serves_reads)
         || node.paths.iter().any(|path| path.fault.is_some() && answers(&path.to))
 }
 
@@ -225,9 +225,9 @@ impl<'a> Case<'a> {
     /// survey decides instead.
     fn serves(self, node: &NodeState) -> bool {
         let name = &node.plan.name;
-        let surveyed = || self.facts.get(name)?.running().map(|etcd| etcd.quorum);
+        let surveyed = || self.facts.get(name)?.running().map(MemberAnswer::has_quorum);
         self.failure(name).is_none()
-            && node.member.as_ref().map(|seen| seen.reads).or_else(surveyed) == Some(true)
+            && node.member.as_ref().map(|seen| seen.serves_reads).or_else(surveyed) == Some(true)
     }
 
     fn plans_change(self, name: &MemberName) -> bool {

@@ -72,7 +72,10 @@ pub enum RestoreProgress {
 }
 
 /// The rights of quorate's certificate under etcd's authentication.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
+)]
+#[serde(rename_all = "snake_case")]
 pub enum Access {
     /// Authentication is off.
     Open,

@@ -10,7 +10,7 @@ use crate::{
             SurveyedNode,
             verify::{data::Comparison, stall::Position},
         },
-        survey::facts::RunningEtcd,
+        survey::MemberAnswer,
     },
 };
 
@@ -27,8 +27,8 @@ pub(super) fn compare(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Compariso
     Comparison::new(hashes, members.map_or(surveys.len(), Vec::len)).with_positions(positions)
 }
 
-pub(super) fn position(etcd: &RunningEtcd) -> Option<Position> {
-    Some(Position { index: etcd.index, revision: etcd.revision? })
+pub(super) fn position(etcd: &MemberAnswer) -> Option<Position> {
+    Some(Position { index: etcd.raft_index?, revision: etcd.revision? })
 }
 
 /// The members whose data hash differs from the one that a quorum shares.

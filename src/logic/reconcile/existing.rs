@@ -17,11 +17,7 @@ use crate::{
             ExistingCluster, Role, SurveyedNode,
             configure::{env_file, kept},
         },
-        survey::{
-            Facts,
-            facts::{Data, RunningEtcd},
-            records::RestoreRecord,
-        },
+        survey::{Facts, MemberAnswer, facts::Data, records::RestoreRecord},
     },
 };
 
@@ -155,7 +151,7 @@ fn apply_to_member_list(members: &mut Vec<KnownMember>, cluster: &Cluster, chang
 /// All members that responded, those on surveyed nodes first.
 pub(super) fn responding_members(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
-) -> impl Iterator<Item = &RunningEtcd> {
+) -> impl Iterator<Item = &MemberAnswer> {
     let local = surveys.values().filter_map(|node| node.facts.running());
     local.chain(surveys.values().flat_map(|node| node.facts.queries.remote_members.items()))
 }
@@ -164,8 +160,8 @@ pub(super) fn responding_members(
 pub(super) fn serving_member(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     id: ClusterId,
-) -> Option<&RunningEtcd> {
-    responding_members(surveys).find(|etcd| etcd.cluster == id && etcd.quorum)
+) -> Option<&MemberAnswer> {
+    responding_members(surveys).find(|etcd| etcd.cluster == id && etcd.has_quorum())
 }
 
 /// The members that a node's etcd lists, with or without a quorum.

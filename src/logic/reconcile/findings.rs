@@ -508,10 +508,9 @@ fn new_ca(surveys: &Surveys, existing: &ExistingCluster) -> Option<Diagnosis> {
         return None;
     }
 
-    let running = surveys.values().filter_map(|node| node.facts.running());
-    let reason = running
-        .filter(|etcd| etcd.cluster == existing.id)
-        .find_map(|etcd| etcd.tls_error.as_ref())?;
+    let mut running = surveys.values().filter_map(|node| node.facts.running());
+    let refusing = running.find(|etcd| etcd.cluster == existing.id && etcd.has_other_ca)?;
+    let reason = refusing.tls_error.as_deref().unwrap_or("the cluster still uses another CA");
     Some(found(Key::NEW_CA, None, values!(reason = reason)))
 }
 

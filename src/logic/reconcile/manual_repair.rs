@@ -24,7 +24,7 @@ use crate::{
             SurveyedNode,
             quota::{QUOTA_VARIABLE, parse_quota},
         },
-        survey::{Facts, facts::RunningEtcd, service::Service},
+        survey::{Facts, MemberAnswer, service::Service},
     },
 };
 
@@ -36,8 +36,8 @@ struct Node<'a> {
 }
 
 impl<'a> Node<'a> {
-    fn serving(self) -> Option<&'a RunningEtcd> {
-        self.facts.running().filter(|etcd| etcd.quorum)
+    fn serving(self) -> Option<&'a MemberAnswer> {
+        self.facts.running().filter(|etcd| etcd.has_quorum())
     }
 
     fn is(self, entry: &KnownMember) -> bool {
@@ -47,7 +47,7 @@ impl<'a> Node<'a> {
     /// Only the next write raises the alarm, also after someone has cleared it too early.
     fn is_full(self) -> bool {
         let quota = parse_quota(self.service.etcd.setting(QUOTA_VARIABLE));
-        self.serving().is_some_and(|etcd| etcd.is_full || etcd.db_bytes >= quota)
+        self.serving().is_some_and(|etcd| etcd.is_full() || etcd.db_bytes >= quota)
     }
 
     fn has_lost_data(self) -> bool {
@@ -105,7 +105,7 @@ impl<'a> UnmanagedNodes<'a> {
     /// What takes the place of `quorate defrag`.
     pub fn defragmentation(&self, compacts: bool) -> Option<Diagnosis> {
         let (node, etcd) = self.serving()?;
-        let commands = commands::FreeSpace::new(node.service, etcd, compacts, etcd.is_full)?;
+        let commands = commands::FreeSpace::new(node.service, etcd, compacts, etcd.is_full())?;
         let values = values!(subject = node.name, command = commands.one_line());
         let advice = found(Key::REPAIR_FIRST_DEFRAGMENT, None, values);
         Some(advice.with_step_values(commands.step_values())).filter(can_be_copied)
@@ -115,7 +115,7 @@ impl<'a> UnmanagedNodes<'a> {
         self.nodes.iter().copied()
     }
 
-    fn serving(&self) -> Option<(Node<'a>, &'a RunningEtcd)> {
+    fn serving(&self) -> Option<(Node<'a>, &'a MemberAnswer)> {
         let serving = self.nodes().filter_map(|node| Some((node, node.serving()?)));
         serving.min_by_key(|(_, etcd)| std::cmp::Reverse(etcd.members.len()))
     }
@@ -252,7 +252,7 @@ impl<'a> UnmanagedNodes<'a> {
 
     fn full(&self) -> Option<Diagnosis> {
         let (node, etcd) = self.serving()?;
-        if etcd.is_corrupt || !self.nodes().any(Node::is_full) {
+        if etcd.is_corrupt() || !self.nodes().any(Node::is_full) {
             return None;
         }
         let commands = commands::FreeSpace::new(node.service, etcd, true, true)?;

@@ -28,11 +28,7 @@ use crate::{
             request::Defragment,
             start_over::has_token,
         },
-        survey::{
-            Answer, Facts,
-            facts::{Data, RunningEtcd},
-            records::RestoreRecord,
-        },
+        survey::{Answer, Facts, MemberAnswer, facts::Data, records::RestoreRecord},
     },
 };
 
@@ -66,9 +62,9 @@ impl<'a> Observer<'a> {
             lists_peers: self.surveys.values().any(|node| node.inputs.etcd.lists_peers()),
             target_version: self.surveys.values().find_map(|node| node.inputs.etcd.version),
             downgrade: self.running().find_map(|etcd| etcd.downgrade),
-            corrupt: self.running().any(|etcd| etcd.is_corrupt),
+            corrupt: self.running().any(MemberAnswer::is_corrupt),
             agreeing: divergence::agreeing(self.surveys),
-            access: self.running().filter(|etcd| etcd.quorum).map(|etcd| etcd.access).max(),
+            access: self.running().filter(|etcd| etcd.has_quorum()).map(|etcd| etcd.access).max(),
             lacking_root_user: self
                 .indexes(|member| self.facts(member).is_some_and(lacks_root_user)),
             space: self.space(),
@@ -181,7 +177,7 @@ impl<'a> Observer<'a> {
 
     /// Whether clients use the restored cluster, or have written to it before it went down.
     fn is_restored_data_in_use(self, record: &RestoreRecord) -> bool {
-        if self.running().any(|etcd| etcd.quorum && etcd.cluster == record.cluster) {
+        if self.running().any(|etcd| etcd.has_quorum() && etcd.cluster == record.cluster) {
             return true;
         }
 
@@ -230,10 +226,10 @@ impl<'a> Observer<'a> {
         let Some(record) = self.restored() else { return false };
         let Some(facts) = self.facts(member) else { return false };
 
-        let is_old = |etcd: &RunningEtcd| record.replaces.contains(&etcd.cluster);
+        let is_old = |etcd: &MemberAnswer| record.replaces.contains(&etcd.cluster);
         record.pending.is_some()
             && Some(record.cluster) == self.cluster()
-            && facts.running().is_some_and(|etcd| etcd.quorum && is_old(etcd))
+            && facts.running().is_some_and(|etcd| etcd.has_quorum() && is_old(etcd))
             && facts.data.is_some()
             && self.data(member, facts).is_none()
     }
@@ -294,7 +290,7 @@ impl<'a> Observer<'a> {
         self.inputs.known.filter(|lock| Some(lock.cluster) == self.cluster())
     }
 
-    fn running(self) -> impl Iterator<Item = &'a RunningEtcd> {
+    fn running(self) -> impl Iterator<Item = &'a MemberAnswer> {
         responding_members(self.surveys).filter(move |etcd| Some(etcd.cluster) == self.cluster())
     }
 
@@ -346,7 +342,7 @@ impl<'a> Observer<'a> {
 
     /// Classifies the NOSPACE alarm. A database just below the new quota still counts as full.
     fn space(self) -> Space {
-        if !self.running().any(|etcd| etcd.is_full) {
+        if !self.running().any(MemberAnswer::is_full) {
             Space::Enough
         } else if self.running().all(|etcd| self.fits_every_quota(etcd.db_bytes)) {
             Space::StaleAlarm
@@ -434,7 +430,7 @@ impl<'a> Observer<'a> {
             self.nodes().all(|(_, facts)| trust(facts) == Trust::New) && !self.keeps_old_ca();
         let mut others: Vec<_> =
             self.nodes().flat_map(|(_, facts)| facts.queries.remote_members.items()).collect();
-        others.sort_by_key(|etcd| !etcd.quorum);
+        others.sort_by_key(|etcd| !etcd.has_quorum());
         for etcd in others.into_iter().filter(|etcd| Some(etcd.cluster) == self.cluster()) {
             if answers.iter().all(|answer| answer.id != etcd.id) {
                 let list = Some(&etcd.members).filter(|list| !list.is_empty());
@@ -458,7 +454,7 @@ impl<'a> Observer<'a> {
                 (Some(position), Some(peer_position)) => position.is_ahead_of(peer_position),
                 _ => false,
             };
-            peer.index < etcd.index && !is_ahead
+            peer.raft_index < etcd.raft_index && !is_ahead
         })
     }
 
@@ -490,7 +486,7 @@ impl<'a> Observer<'a> {
 
     fn report(
         self,
-        etcd: &RunningEtcd,
+        etcd: &MemberAnswer,
         list: Option<&Vec<KnownMember>>,
         has_new_ca: bool,
     ) -> MemberReport {
@@ -498,18 +494,18 @@ impl<'a> Observer<'a> {
         // leader.
         let is_learner = self.find_entry(etcd.id).is_some_and(|entry| entry.learner);
         let has_caught_up =
-            is_learner && etcd.leader.is_some() && self.running().any(|peer| peer.quorum);
+            is_learner && etcd.leader.is_some() && self.running().any(MemberAnswer::has_quorum);
 
         MemberReport {
             id: etcd.id,
             cluster: etcd.cluster,
-            version: etcd.version,
+            version: Some(etcd.version),
             revision: etcd.revision,
-            index: Some(etcd.index),
+            index: etcd.raft_index,
             is_leader: etcd.leader == Some(etcd.id),
             location: self.location(etcd.id),
             has_new_ca,
-            consistent: etcd.quorum || has_caught_up,
+            consistent: etcd.has_quorum() || has_caught_up,
             members: if has_caught_up { None } else { list.map(|members| self.list(members)) },
         }
     }
@@ -614,7 +610,7 @@ impl<'a> Observer<'a> {
     fn is_dispensable(self, member: &Member, facts: &Facts, cluster: ClusterId) -> bool {
         let request = self.inputs.request;
         facts.never_written
-            || facts.running().is_some_and(RunningEtcd::is_fresh)
+            || facts.running().is_some_and(MemberAnswer::is_fresh)
             || request.consents.move_aside.contains(&member.name)
             || self.restored().is_some_and(|record| record.supersedes(facts))
             || (request.operation.snapshot().is_some() && self.lineage().contains(&cluster))
@@ -648,7 +644,7 @@ fn listed_addresses<'a>(
     facts: &'a Facts,
     lock: Option<&'a KnownCluster>,
 ) -> impl Iterator<Item = Address> {
-    let has_quorum = facts.running().is_some_and(|etcd| etcd.quorum);
+    let has_quorum = facts.has_quorum();
     let locked = if has_quorum { None } else { lock.map(|lock| &lock.members) };
 
     local_member_list(facts).into_iter().chain(locked).flatten().filter_map(|entry| {
@@ -788,6 +784,6 @@ fn trust_that_can_stay(facts: &Facts) -> Option<Trust> {
 
 fn runs_with_new_ca(facts: &Facts) -> bool {
     let has_read_file = !facts.queries.inspection.ca_changed;
-    let accepted = facts.running().is_some_and(|etcd| etcd.tls_error.is_none());
+    let accepted = facts.running().is_some_and(|etcd| !etcd.has_other_ca);
     trust(facts) != Trust::Old && (has_read_file || accepted)
 }

@@ -168,7 +168,7 @@ fn is_plain_path(path: &str) -> bool {
 
 /// Before 3.5, upstream's etcd exits on arm64 without this variable. Debian's package does not.
 fn needs_unsupported_arch(facts: &Facts, process: &Process) -> bool {
-    let version = facts.running().and_then(|etcd| etcd.version);
+    let version = facts.running().map(|etcd| etcd.version);
     process.setting("ETCD_UNSUPPORTED_ARCH").is_some()
         && facts.arch == "aarch64"
         && facts.installed.is_none()

@@ -27,7 +27,7 @@ pub fn release_notes(
         let mut node_changes = changes.iter().rev().filter(|change| change.nodes.contains(&index));
         let mut version = node_changes.find_map(|change| change.version);
         if !is_setup && let Some(running) = facts.running() {
-            version = version.or(running.version);
+            version = version.or(Some(running.version));
             has_authentication |= running.access != Access::Open;
         }
         versions.extend(version.or(inputs.etcd.version).or(facts.installed).or(facts.offered));

@@ -177,7 +177,7 @@ fn choose_host<'a>(
         let SurveyedNode { facts, inputs } = surveys.get(&member.name)?;
         let id = member_id(existing, &member.name)?;
         let entry = find_entry(existing, id)?;
-        if !facts.running().is_some_and(|etcd| etcd.quorum && etcd.id == id) {
+        if !facts.running().is_some_and(|etcd| etcd.has_quorum() && etcd.id == id) {
             return None;
         }
 

@@ -20,8 +20,7 @@ use crate::{
             start_over::{Teardown, has_token},
         },
         survey::{
-            Answer, Facts, Queries, attempt,
-            facts::RunningEtcd,
+            Answer, Facts, MemberAnswer, Queries, attempt,
             process::{Process, UNIT},
         },
     },
@@ -180,7 +179,7 @@ fn is_replaced_by_setup(cluster: &Cluster, facts: &Facts) -> bool {
         return true;
     }
 
-    !facts.is_foreign() && facts.running().is_none_or(RunningEtcd::is_fresh)
+    !facts.is_foreign() && facts.running().is_none_or(MemberAnswer::is_fresh)
 }
 
 fn key_count(surveys: &Surveys) -> Option<usize> {

@@ -19,8 +19,8 @@ use crate::{
         script::layout,
         steps::{Consents, members::placeholder_url},
         survey::{
-            Answer, Facts,
-            facts::{Data, OtherDataDir, Replacement, RunningEtcd, Tls},
+            Answer, Facts, MemberAnswer,
+            facts::{Data, OtherDataDir, Replacement, Tls},
             process::{self, Process},
         },
     },
@@ -124,7 +124,7 @@ impl World {
         self.list.as_mut().unwrap()
     }
 
-    fn etcd(&mut self, number: usize) -> &mut RunningEtcd {
+    fn etcd(&mut self, number: usize) -> &mut MemberAnswer {
         self.node(number).queries.running.found_mut().unwrap()
     }
 
@@ -212,7 +212,9 @@ impl World {
                 facts.queries.remote_members = Answer::Found(
                     others.map(|other| running(other.id, cluster, list.clone())).collect(),
                 );
-                facts.queries.running = Answer::Found(running(id, cluster, list.clone()));
+                let answer = running(id, cluster, list.clone());
+                let version = facts.installed.unwrap_or(answer.version);
+                facts.queries.running = Answer::Found(MemberAnswer { version, ..answer });
             }
         }
 
@@ -299,23 +301,15 @@ fn etcd_process() -> Process {
     }
 }
 
-fn running(id: MemberId, cluster: ClusterId, members: Vec<KnownMember>) -> RunningEtcd {
+fn running(id: MemberId, cluster: ClusterId, members: Vec<KnownMember>) -> MemberAnswer {
     let leader = members.first().map(|member| member.id);
-    RunningEtcd {
-        cluster,
-        id,
+    MemberAnswer {
         members,
         leader,
-        quorum: true,
+        serves_reads: true,
         revision: Some(7),
-        version: None,
-        index: 20,
-        is_corrupt: false,
-        access: Access::Open,
-        downgrade: None,
-        tls_error: None,
-        db_bytes: 0,
-        is_full: false,
+        raft_index: Some(20),
+        ..MemberAnswer::new("n".parse().unwrap(), cluster, id, "3.4.23".parse().unwrap())
     }
 }
 
@@ -556,7 +550,7 @@ fn only_an_etcd_that_nobody_has_used_may_be_replaced() {
                 let list = vec![entry(0x8e9e, "host", "localhost")];
                 facts.data = None;
                 facts.settings_lines.clear();
-                facts.queries.running = Answer::Found(RunningEtcd {
+                facts.queries.running = Answer::Found(MemberAnswer {
                     revision: Some(revision),
                     ..running(id, cluster, list)
                 });
@@ -575,9 +569,8 @@ fn a_new_ca_that_nobody_trusts_is_refused() {
     let id = world.list()[0].id;
     let cluster = world.id;
     let list = world.list().clone();
-    let distrust = Some("unknown certificate authority".to_owned());
     world.node(1).queries.running =
-        Answer::Found(RunningEtcd { tls_error: distrust, ..running(id, cluster, list) });
+        Answer::Found(MemberAnswer { has_other_ca: true, ..running(id, cluster, list) });
     assert_eq!(world.findings(true), ["!new-ca"]);
 }
 

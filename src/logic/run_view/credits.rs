@@ -117,7 +117,7 @@ impl Credits {
                 self.undone.push((node.clone(), *step));
             }
             RunEvent::Seen { what: Observation::Node(seen) } => {
-                self.was_fresh.entry(seen.node.clone()).or_insert(seen.there.is_empty());
+                self.was_fresh.entry(seen.node.clone()).or_insert(seen.is_fresh());
             }
             _ => {}
         }

@@ -444,6 +444,7 @@ fn is_finished(run: &RunView) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::runtime::history::run_log_reader::parse_event;
     use crate::{
         event::{By, RunEvent, StepOutcome},
         logic::record::Record,
@@ -452,7 +453,7 @@ mod tests {
     const SETUP: &str = include_str!("../../../tests/fixtures/screens/by-hand.ndjson");
 
     fn view(log: &str, more: impl IntoIterator<Item = RunEvent>) -> RunView {
-        let logged = log.lines().map(|line| serde_json::from_str(line).unwrap());
+        let logged = log.lines().map(|line| parse_event(line).unwrap());
         let mut view = RunView::default();
         logged
             .chain(more.into_iter().map(|event| Record::new(0, event)))

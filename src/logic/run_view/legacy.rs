@@ -10,8 +10,7 @@ use super::changes::{ChangeStatus, Changes};
 use crate::{
     cluster::MemberName,
     event::{
-        Finding, Observation, RunEvent, RunState, Step, TaskId, TaskOutcome,
-        observation::MemberSeen, state::NodeState,
+        Finding, Observation, RunEvent, RunState, Step, TaskId, TaskOutcome, state::NodeState,
     },
     logic::{
         findings::{Diagnosis, FindingId, Fix, Key},
@@ -20,8 +19,9 @@ use crate::{
             change::{Difference, PlannedChange, Subject, Voter, VoterStatus},
             exercise::{ExerciseAction, ExerciseEvent, ExerciseId},
         },
-        status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
+        status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Reach, Status},
         steps::OperationKind,
+        survey::MemberAnswer,
     },
 };
 
@@ -122,7 +122,7 @@ impl Decoder {
 fn surveyed_voters(run: &RunState) -> impl Iterator<Item = Voter> {
     run.nodes.iter().filter_map(|node| {
         let status =
-            if node.seen.as_ref()?.runs() { VoterStatus::Serving } else { VoterStatus::Down };
+            if node.seen.as_ref()?.is_running { VoterStatus::Serving } else { VoterStatus::Down };
         Some(Voter { name: node.plan.name.clone(), status })
     })
 }
@@ -218,20 +218,28 @@ fn polled_member(run: &RunState, node: &NodeState) -> Option<MemberStatus> {
         response,
         quota_bytes: None,
         cause,
-        readings: Readings::default(),
         reach: Reach::Direct,
     })
 }
 
-fn polled_report(run: &RunState, node: &NodeState, reads: bool) -> Option<MemberSeen> {
+fn polled_report(run: &RunState, node: &NodeState, reads: bool) -> Option<MemberAnswer> {
     if let Some(seen) = &node.member {
-        return Some(MemberSeen { node: node.plan.name.clone(), reads, ..seen.clone() });
+        return Some(MemberAnswer {
+            node: node.plan.name.clone(),
+            serves_reads: reads,
+            ..seen.clone()
+        });
     }
 
     // A member that was down during verification has no report, so the report of any other member
     // serves as a template.
     let template = run.nodes.iter().find_map(|peer| peer.member.clone())?;
-    Some(MemberSeen { node: node.plan.name.clone(), id: node.plan.id, reads, ..template })
+    Some(MemberAnswer {
+        node: node.plan.name.clone(),
+        id: node.plan.id,
+        serves_reads: reads,
+        ..template
+    })
 }
 
 fn polled_error(problem: &Finding) -> (NoAnswer, Option<DownCause>) {

@@ -10,7 +10,7 @@ use crate::{
     event::{
         Intent, Observation, RunEvent, RunState, Severity, Step, StepOutcome, TaskOutcome,
         drill::Drilled,
-        observation::{KnownMember, MemberSeen, NodeSeen},
+        observation::{KnownMember, NodeSeen},
         state::{Link, NodeState},
     },
     logic::{
@@ -19,10 +19,9 @@ use crate::{
         script::task_name,
         status::{
             Health, MemberStatus, NoAnswerKind, Status,
-            monitoring::UNKNOWN_TERM,
             verdict::{self, Tally},
         },
-        steps::verify::stall::Stall,
+        survey::MemberAnswer,
     },
 };
 
@@ -123,7 +122,7 @@ impl MemberTracker {
             Observation::Node(seen) => {
                 let intent = run.started.as_ref().map(|run| run.intent);
                 let is_check = matches!(intent, Some(Intent::Check | Intent::Members));
-                if is_check && !seen.there.is_empty() && !self.is_unformed() {
+                if is_check && !seen.is_fresh() && !self.is_unformed() {
                     self.age = Age::Established;
                 }
                 self.apply_survey(ms, seen);
@@ -163,22 +162,22 @@ impl MemberTracker {
         }
     }
 
-    fn observe_member(&mut self, ms: u64, run: &RunState, seen: &MemberSeen) {
+    fn observe_member(&mut self, ms: u64, run: &RunState, seen: &MemberAnswer) {
         self.apply_report(ms, seen.node.as_str(), seen);
 
         let answers: Vec<_> = run.nodes.iter().filter_map(|node| node.member.as_ref()).collect();
         self.refuses_writes = verdict::refuses_writes(&answers);
 
         let is_first = !matches!(self.membership, Membership::Listed(_));
-        if !seen.knows.is_empty() && (seen.reads || is_first) {
-            self.membership = Membership::Listed(seen.knows.clone());
+        if !seen.members.is_empty() && (seen.serves_reads || is_first) {
+            self.membership = Membership::Listed(seen.members.clone());
         }
     }
 
     /// A survey shows only whether the process runs. It cannot tell a member that serves from one
     /// that is cut off or keeps failing to start, so it never marks a member as up.
     fn apply_survey(&mut self, ms: u64, seen: &NodeSeen) {
-        let state = match (seen.runs(), self.state(seen.node.as_str())) {
+        let state = match (seen.is_running, self.state(seen.node.as_str())) {
             (true, MemberState::Down | MemberState::NotStarted) => MemberState::Unknown,
             (true, _) => return,
             (false, MemberState::Unknown | MemberState::NotStarted) => MemberState::NotStarted,
@@ -280,7 +279,7 @@ impl MemberTracker {
 
         for node in &run.nodes {
             if voters.iter().all(|voter| voter.name != node.plan.name) {
-                let runs = node.seen.as_ref().is_some_and(NodeSeen::runs);
+                let runs = node.seen.as_ref().is_some_and(|seen| seen.is_running);
                 let state = if runs { MemberState::Learner } else { MemberState::NotStarted };
                 self.set(ms, node.plan.name.as_str(), state);
             }
@@ -297,7 +296,9 @@ impl MemberTracker {
                 VoterStatus::Waiting => MemberState::Waiting,
                 VoterStatus::Starting | VoterStatus::Restarting => MemberState::Starting,
                 VoterStatus::Down if is_lost && !has_answer => MemberState::Unknown,
-                VoterStatus::Down if survey.is_none_or(NodeSeen::runs) => MemberState::NoAnswer,
+                VoterStatus::Down if survey.is_none_or(|seen| seen.is_running) => {
+                    MemberState::NoAnswer
+                }
                 VoterStatus::Down => MemberState::Down,
             };
             self.set(ms, name.as_str(), state);
@@ -351,8 +352,8 @@ impl MemberTracker {
         }
     }
 
-    fn apply_report(&mut self, ms: u64, name: &str, seen: &MemberSeen) {
-        let state = match (seen.is_learner(), seen.reads) {
+    fn apply_report(&mut self, ms: u64, name: &str, seen: &MemberAnswer) {
+        let state = match (seen.is_learner(), seen.serves_reads) {
             (true, _) => MemberState::Learner,
             (_, true) => MemberState::Up,
             (_, false) => MemberState::Waiting,
@@ -361,8 +362,7 @@ impl MemberTracker {
         self.set(ms, name, state);
         let last_seen = self.last_seen_mut(name);
         last_seen.id = Some(seen.id);
-        last_seen.leader =
-            seen.leader.map(|id| (id, Some(seen.term).filter(|term| *term != UNKNOWN_TERM)));
+        last_seen.leader = seen.leader.map(|id| (id, seen.term));
         if self.all_are(MemberState::Up) {
             self.age = Age::Established;
         }
@@ -579,7 +579,7 @@ impl MemberTracker {
         }
 
         let mut answers = run.nodes.iter().filter_map(|node| node.member.as_ref());
-        let has_stall = answers.any(|seen| Stall::of(seen).is_some());
+        let has_stall = answers.any(|seen| seen.stall.is_some());
         // A node that a waiting plan would add is not missing yet. Only the cluster's own list tells
         // such a node from a member that has lost its data.
         let is_plan = !run.went

@@ -9,10 +9,11 @@ use crate::{
         },
         run_view::changes::ChangeStatus,
     },
+    runtime::history::run_log_reader::parse_event,
 };
 
 pub(super) fn records(log: &str) -> impl Iterator<Item = Record> {
-    log.lines().map(|line| serde_json::from_str(line).unwrap())
+    log.lines().map(|line| parse_event(line).unwrap())
 }
 
 /// A check of five members that has just begun.

@@ -144,7 +144,7 @@ impl RunView {
         let cluster = self.started.as_ref().map(|started| started.cluster_id);
         let agrees = |node: &NodeState| {
             node.member.as_ref().is_some_and(|member| {
-                Some(member.cluster) == cluster && member.id == node.plan.id && member.reads
+                Some(member.cluster) == cluster && member.id == node.plan.id && member.serves_reads
             })
         };
         self.leader().is_some() && self.nodes.iter().all(agrees)
@@ -161,7 +161,7 @@ impl RunView {
 
     /// Only a member that reaches a quorum answers a linearizable read.
     fn has_quorum(&self) -> bool {
-        self.nodes.iter().filter_map(|node| node.member.as_ref()).any(|member| member.reads)
+        self.nodes.iter().filter_map(|node| node.member.as_ref()).any(|member| member.serves_reads)
             || matches!(self.cluster(None).health, ClusterHealth::Healthy | ClusterHealth::Degraded)
     }
 

@@ -8,12 +8,9 @@ use serde::Deserialize;
 use super::Status;
 use crate::{
     cluster::{ClusterId, MemberId, MemberName},
-    event::observation::{KnownMember, MemberSeen},
-    logic::{steps::verify::gauge, survey::marker::Marker},
+    event::observation::KnownMember,
+    logic::{steps::verify::gauge, survey::MemberAnswer},
 };
-
-/// The metrics lack the Raft term, and the frozen [`MemberSeen`] needs one. Real terms start at 1.
-pub const UNKNOWN_TERM: u64 = 0;
 
 #[derive(Deserialize)]
 struct HealthResponse {
@@ -30,7 +27,7 @@ pub fn observation(
     listed: &[KnownMember],
     metrics: &str,
     health: &str,
-) -> Option<MemberSeen> {
+) -> Option<MemberAnswer> {
     let id = own_id(metrics)?;
     if listed.iter().all(|entry| entry.id != id) {
         return None;
@@ -46,19 +43,19 @@ pub fn observation(
     }
 
     let is_leader = gauge(metrics, "etcd_server_is_leader")? == 1;
-    Some(MemberSeen {
-        node: node.clone(),
-        cluster,
-        id,
+    let version = label(metrics, "etcd_server_version{server_version=")?.parse().ok()?;
+    let mut answer = MemberAnswer {
         leader: is_leader.then_some(id),
-        term: UNKNOWN_TERM,
-        version: label(metrics, "etcd_server_version{server_version=")?.parse().ok()?,
         db_bytes: gauge(metrics, "etcd_mvcc_db_total_size_in_bytes")?,
-        reads: has_leader,
-        took_us: 0,
-        knows: listed.to_vec(),
-        errors: alarm.into_iter().chain([Marker::NoGateway.as_str()]).map(str::to_owned).collect(),
-    })
+        serves_reads: has_leader,
+        members: listed.to_vec(),
+        lacks_gateway: true,
+        ..MemberAnswer::new(node.clone(), cluster, id, version)
+    };
+    if let Some(alarm) = alarm {
+        answer.add_error(alarm.to_owned());
+    }
+    Some(answer)
 }
 
 /// Whether this member and the peers that it is connected to are exactly those in `listed`.
@@ -88,9 +85,9 @@ fn label<'a>(metrics: &'a str, prefix: &str) -> Option<&'a str> {
 impl Status {
     /// The metrics of a follower do not name its leader, so it gets the one that another member names.
     pub(crate) fn complete_leaders(&mut self) {
-        let leader = self.answers().filter(|seen| seen.reads).find_map(|seen| seen.leader);
+        let leader = self.answers().filter(|seen| seen.serves_reads).find_map(|seen| seen.leader);
         let answers = self.members.iter_mut().filter_map(|member| member.response.as_mut().ok());
-        for seen in answers.filter(|seen| seen.reads && seen.term == UNKNOWN_TERM) {
+        for seen in answers.filter(|seen| seen.serves_reads && seen.term.is_none()) {
             seen.leader = seen.leader.or(leader);
         }
     }

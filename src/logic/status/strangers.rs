@@ -3,11 +3,11 @@
 use super::{NoAnswer, NoAnswerKind, Status};
 use crate::{
     cluster::ClusterId,
-    event::{
-        observation::{KnownMember, MemberSeen},
-        words::list,
+    event::{observation::KnownMember, words::list},
+    logic::{
+        findings::{Diagnosis, Fix, Key, found, values},
+        survey::MemberAnswer,
     },
-    logic::findings::{Diagnosis, Fix, Key, found, values},
 };
 
 impl Status {
@@ -25,12 +25,12 @@ impl Status {
     }
 
     /// The answer that stands for the cluster, with which all others are compared.
-    fn representative(&self, locked: Option<ClusterId>) -> Option<&MemberSeen> {
+    fn representative(&self, locked: Option<ClusterId>) -> Option<&MemberAnswer> {
         self.answers().max_by_key(|seen| {
             let peers = || self.answers().filter(|peer| peer.cluster == seen.cluster);
-            let followers = peers().filter(|peer| peer.reads && peer.leader == seen.leader);
-            let is_locked = seen.reads && Some(seen.cluster) == locked;
-            (is_locked, peers().count(), seen.reads, followers.count(), seen.knows.len())
+            let followers = peers().filter(|peer| peer.serves_reads && peer.leader == seen.leader);
+            let is_locked = seen.serves_reads && Some(seen.cluster) == locked;
+            (is_locked, peers().count(), seen.serves_reads, followers.count(), seen.members.len())
         })
     }
 
@@ -45,21 +45,22 @@ impl Status {
 
 /// Why the member that answered `seen` is not part of the cluster of `ours`; `None` if it is.
 fn stranger_error(
-    seen: &MemberSeen,
-    ours: &MemberSeen,
+    seen: &MemberAnswer,
+    ours: &MemberAnswer,
     locked: Option<ClusterId>,
 ) -> Option<NoAnswer> {
     if seen.cluster == ours.cluster {
         // During an election the leaders differ too, but all members know each other.
-        let knows_leader = seen.knows.iter().any(|entry| Some(entry.id) == ours.leader);
-        let has_split = seen.reads && ours.reads && seen.leader != ours.leader && !knows_leader;
+        let knows_leader = seen.members.iter().any(|entry| Some(entry.id) == ours.leader);
+        let has_split =
+            seen.serves_reads && ours.serves_reads && seen.leader != ours.leader && !knows_leader;
         let message = "it has split off, and has its own leader";
         return has_split.then(|| NoAnswer::new(NoAnswerKind::Stranger, message));
     }
 
     let is_shared =
-        |entry: &KnownMember| ours.knows.iter().any(|our| our.peer_urls == entry.peer_urls);
-    if seen.reads && Some(ours.cluster) == locked && seen.knows.iter().any(is_shared) {
+        |entry: &KnownMember| ours.members.iter().any(|our| our.peer_urls == entry.peer_urls);
+    if seen.serves_reads && Some(ours.cluster) == locked && seen.members.iter().any(is_shared) {
         let message = format!("it still serves the former cluster, {}", seen.cluster);
         Some(NoAnswer::new(NoAnswerKind::FormerCluster, message))
     } else {

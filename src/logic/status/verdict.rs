@@ -3,7 +3,10 @@
 //! An outage needs evidence from the nodes. A refused connection counts, so that monitoring without
 //! a login sees one. Silence from all members does not.
 
-use crate::{cluster::quorum, event::observation::MemberSeen, logic::steps::verify::stall};
+use crate::{
+    cluster::quorum,
+    logic::{steps::verify::stall, survey::MemberAnswer},
+};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ClusterHealth {
@@ -85,8 +88,8 @@ impl Tally {
 }
 
 /// Whether an alarm or a stall blocks writes, even with a quorum.
-pub fn refuses_writes(answers: &[&MemberSeen]) -> bool {
-    answers.iter().any(|seen| seen.has_alarm("NOSPACE") || seen.has_alarm("CORRUPT"))
+pub fn refuses_writes(answers: &[&MemberAnswer]) -> bool {
+    answers.iter().any(|seen| seen.is_full() || seen.is_corrupt())
         || stall::blocks_all_writes(answers.iter().copied())
 }
 

@@ -11,7 +11,6 @@ use crate::{
     cluster::{
         Address, Cluster, Digest, Etcd, Member, defaults::Defaults, file::flag_name, url::host_of,
     },
-    event::observation::MemberSeen,
     logic::{
         reconcile::merge_difference,
         record::change::{Difference, Subject},
@@ -22,7 +21,7 @@ use crate::{
         status::Status,
         steps::{NodeFiles, NodeInputs, applied::NodeValues, configure::env_file},
         survey::{
-            Answer,
+            Answer, MemberAnswer,
             settings::{DEFAULTS_PREFIX, KEPT_LIST_PREFIX, KEY_LIST_PREFIX, parse_key_list},
         },
     },
@@ -188,15 +187,15 @@ fn edited_generated_settings(
 }
 
 /// Mixed versions have their own finding.
-fn other_version(wanted: &NodeFiles, seen: &MemberSeen, status: &Status) -> Option<Difference> {
+fn other_version(wanted: &NodeFiles, seen: &MemberAnswer, status: &Status) -> Option<Difference> {
     let version = wanted.etcd.version.filter(|version| *version != seen.version)?;
     let is_uniform = status.answers().all(|other| other.version == seen.version);
     is_uniform.then(|| difference(Subject::EtcdVersion, Some(seen.version), Some(version)))
 }
 
-fn other_client_address(wanted: &Member, seen: &MemberSeen) -> Option<Difference> {
+fn other_client_address(wanted: &Member, seen: &MemberAnswer) -> Option<Difference> {
     let address = wanted.client_address?;
-    let urls = &seen.knows.iter().find(|entry| entry.id == seen.id)?.client_urls;
+    let urls = &seen.members.iter().find(|entry| entry.id == seen.id)?.client_urls;
     let first = urls.first()?;
     let is_missing = urls.iter().all(|url| Address::in_url(url) != Some(address));
     is_missing.then(|| difference(Subject::ClientAddress, host_of(first), Some(address)))

@@ -15,10 +15,7 @@ use crate::{
             install::{peer_copy::PeerCopy, tarball::RelayedArchive},
             private_keys::FolderKeys,
         },
-        survey::{
-            Facts,
-            facts::{Data, RunningEtcd},
-        },
+        survey::{Facts, MemberAnswer, facts::Data},
     },
 };
 
@@ -91,7 +88,11 @@ impl NodeInputs {
     }
 
     /// The running etcd, if it belongs to another cluster and somebody has used it.
-    pub fn foreign_etcd<'f>(&self, cluster: &Cluster, facts: &'f Facts) -> Option<&'f RunningEtcd> {
+    pub fn foreign_etcd<'f>(
+        &self,
+        cluster: &Cluster,
+        facts: &'f Facts,
+    ) -> Option<&'f MemberAnswer> {
         facts.running().filter(|etcd| etcd.cluster != self.cluster_id(cluster) && !etcd.is_fresh())
     }
 

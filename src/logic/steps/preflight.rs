@@ -23,10 +23,14 @@ use crate::{
     logic::{
         findings::{self, Diagnosis, FindingId, Key, Values, found, values, warning},
         machine_list,
-        script::layout::{
-            self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY,
+        script::{
+            Task,
+            layout::{
+                self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT,
+                ROOT_USER_KEY,
+            },
+            quote,
         },
-        script::{Task, quote},
         steps::preflight::layout::MIN_FREE_KIB,
         survey::{
             Facts,
@@ -37,6 +41,7 @@ use crate::{
             service::HiddenData,
             starter::Starter,
             tools,
+            trace::Trace,
         },
     },
 };
@@ -526,27 +531,28 @@ pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
         offered: release.or(node.facts.offered),
         free_bytes: node.facts.disk.as_ref().map_or(0, |(free, _)| free << 10),
         ahead_ms: node.facts.ahead_ms,
-        there: describe_present(node),
+        is_running: node.facts.etcd_runs(),
+        traces: traces(node),
     }
 }
 
 /// Lists what the node already has of an etcd setup.
-fn describe_present(node: &NodeContext<'_>) -> Vec<String> {
+fn traces(node: &NodeContext<'_>) -> Vec<Trace> {
     let facts = node.facts;
     let mut present = Vec::new();
     if facts.is_in_exam {
-        present.push("an exam".to_owned());
+        present.push(Trace::Exam);
     }
     if let Some(version) = facts.installed {
-        present.push(format!("etcd {version} installed"));
+        present.push(Trace::Installed { version });
     }
     if facts.etcd_runs() {
-        present.push(NodeSeen::RUNS.to_owned());
+        present.push(Trace::Process);
     } else if !facts.was_set_up() {
-        present.extend(describe_idle_unit(facts).map(str::to_owned));
+        present.extend(idle_unit(facts));
     }
     if let Some(data) = facts.data {
-        present.push(describe_data(node, data));
+        present.push(data_trace(node, data));
     }
 
     let expected = expected_digests(node);
@@ -554,34 +560,34 @@ fn describe_present(node: &NodeContext<'_>) -> Vec<String> {
     let files = in_place + usize::from(facts.has_settings());
     let total = expected.len() + 1;
     if files > 0 {
-        present.push(format!("{files} of {total} files in place"));
+        present.push(Trace::Files { in_place: files, total });
     }
     present
 }
 
 /// A unit of someone else's etcd that has no process.
-fn describe_idle_unit(facts: &Facts) -> Option<&'static str> {
+fn idle_unit(facts: &Facts) -> Option<Trace> {
     // systemd remembers the failure of a unit that has been deleted.
     let is_loaded = facts.unit.get("LoadState").is_some_and(|state| state == "loaded");
     if is_loaded && (facts.has_failed() || facts.is_unit_started()) {
-        return Some("a failed etcd");
+        return Some(Trace::FailedUnit);
     }
 
     let has_unit = facts.obstacles.unit == Some(LocalUnit::Foreign)
         || facts.obstacles.starters.iter().any(|starter| matches!(starter, Starter::Unit(_)));
-    has_unit.then_some("another etcd's unit")
+    has_unit.then_some(Trace::IdleUnit)
 }
 
-fn describe_data(node: &NodeContext<'_>, data: Data) -> String {
+fn data_trace(node: &NodeContext<'_>, data: Data) -> Trace {
     if node.foreign_data().is_none() {
-        return "this cluster's data".to_owned();
+        return Trace::OwnData;
     }
     if node.facts.restored.as_ref().is_some_and(|record| record.is_applied(node.facts)) {
-        return "restored data".to_owned();
+        return Trace::RestoredData;
     }
     match data {
-        Data::Member(_, cluster) => format!("data of cluster {cluster}"),
-        Data::Unknown => "unknown data".to_owned(),
+        Data::Member(_, cluster) => Trace::ForeignData { cluster },
+        Data::Unknown => Trace::UnknownData,
     }
 }
 

@@ -21,11 +21,12 @@ use crate::{
         Address, ClusterId, EtcdVersion, MemberId, PEER_PORT, Release, defaults::Defaults,
         releases::Feature, url::Url,
     },
-    event::{observation::KnownMember, words::capitalize},
+    event::words::capitalize,
     logic::{
-        plan::{Access, CertificateState, TlsProgress, Trust},
+        plan::{CertificateState, TlsProgress, Trust},
         script::{layout, quote},
         survey::{
+            MemberAnswer,
             obstacles::{LocalUnit, Obstacles, Override},
             records::{
                 Departure, FileVersion, InstalledSchedule, ReplacedValue, RestoreRecord, TimerState,
@@ -238,60 +239,6 @@ pub struct OtherDataDir {
     pub copy_kib: Option<u64>,
 }
 
-/// The status reported by a running etcd.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RunningEtcd {
-    pub cluster: ClusterId,
-    pub id: MemberId,
-    pub version: Option<EtcdVersion>,
-    /// The index of the last Raft log entry.
-    pub index: u64,
-    /// The member list; empty if that request failed.
-    pub members: Vec<KnownMember>,
-    pub leader: Option<MemberId>,
-    /// Whether a linearizable read succeeded, which makes `members` authoritative.
-    pub quorum: bool,
-    /// The store's revision, if reported. It is 1 until the first write.
-    pub revision: Option<u64>,
-    pub db_bytes: u64,
-    /// Whether the NOSPACE alarm is active, which blocks writes.
-    pub is_full: bool,
-    /// Whether the CORRUPT alarm is active.
-    pub is_corrupt: bool,
-    /// The version to which the cluster is being downgraded.
-    pub downgrade: Option<EtcdVersion>,
-    pub access: Access,
-    /// Why the local certificates were rejected. If set, the node's own were used instead.
-    pub tls_error: Option<String>,
-}
-
-impl RunningEtcd {
-    /// A member that has reported no status, so only its IDs and its member list are known.
-    pub fn without_status(cluster: ClusterId, id: MemberId, members: Vec<KnownMember>) -> Self {
-        Self {
-            cluster,
-            id,
-            version: None,
-            index: 0,
-            members,
-            leader: None,
-            quorum: false,
-            revision: None,
-            db_bytes: 0,
-            is_full: false,
-            is_corrupt: false,
-            downgrade: None,
-            access: Access::Open,
-            tls_error: None,
-        }
-    }
-
-    /// Whether this is the unused single-member cluster that Debian's package starts.
-    pub fn is_fresh(&self) -> bool {
-        self.members.len() == 1 && self.revision == Some(1)
-    }
-}
-
 /// Invalid survey output. The message continues a sentence such as "the survey of n3 ".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ParseFactsError {
@@ -305,8 +252,13 @@ pub enum ParseFactsError {
 
 impl Facts {
     /// The status of the node's etcd, if it has responded.
-    pub fn running(&self) -> Option<&RunningEtcd> {
+    pub fn running(&self) -> Option<&MemberAnswer> {
         self.queries.running.found()
+    }
+
+    /// Whether the node's etcd has responded as part of a quorum.
+    pub fn has_quorum(&self) -> bool {
+        self.running().is_some_and(MemberAnswer::has_quorum)
     }
 
     /// The node's certificates, if they have been compared with those on this computer.
@@ -584,7 +536,7 @@ impl Facts {
     /// The version of the running etcd. Its program tells if etcd itself does not answer.
     pub fn running_version(&self) -> Option<EtcdVersion> {
         let of_program = || self.process.as_ref().and(self.queries.service.found())?.version;
-        self.running().and_then(|etcd| etcd.version).or_else(of_program)
+        self.running().map(|etcd| etcd.version).or_else(of_program)
     }
 
     /// The version of someone else's etcd, if its programs are a complete release. From 3.6 on,

@@ -5,11 +5,10 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 
-use super::{CONNECT, facts::RunningEtcd, marker::Marker};
+use super::{CONNECT, MemberAnswer};
 use crate::{
     base::sanitize,
     cluster::{Address, CLIENT_PORT, Etcd},
-    event::observation::MemberSeen,
     logic::{
         plan::Access,
         script::{
@@ -19,7 +18,7 @@ use crate::{
         },
         survey::{
             Facts,
-            response::{self, EndpointStatus, MemberListResponse, RangeResponse, StatusResponse},
+            response::{self, EndpointStatus, MemberListResponse, RangeResponse},
         },
     },
 };
@@ -97,7 +96,7 @@ pub fn query_remote(facts: &Facts, etcd: &Etcd, addresses: &[Address]) -> Script
 }
 
 /// Parses the output lines with `label`. Returns `None` if that member did not respond.
-pub fn parse(output: &str, label: &str) -> Option<RunningEtcd> {
+pub fn parse(output: &str, label: &str) -> Option<MemberAnswer> {
     let line = |key: &str| {
         let prefix = format!("{label} {key} ");
         output.lines().find_map(|line| line.strip_prefix(&prefix))
@@ -107,15 +106,18 @@ pub fn parse(output: &str, label: &str) -> Option<RunningEtcd> {
     let list = line("members")
         .and_then(parse_json)
         .unwrap_or(MemberListResponse { members: Some(Vec::new()) });
-    let mut seen = status.observation(&LOCAL_LABEL.parse().ok()?, list)?;
+    let mut answer = status.answer(&LOCAL_LABEL.parse().ok()?, list)?;
+    let entry = answer.members.iter().find(|entry| entry.id == answer.id);
+    if let Some(name) = entry.and_then(|entry| entry.name.parse().ok()) {
+        answer.node = name;
+    }
 
-    let is_denied = line("read").is_some_and(response::is_denial);
-    seen.reads = is_denied
-        || line("read")
-            .and_then(parse_json::<RangeResponse>)
-            .is_some_and(|range| range.header.is_some());
-    let access = if is_denied { Access::Denied } else { Access::Open };
-    Some(RunningEtcd::new(&seen, status, access))
+    if line("read").is_some_and(response::is_denial) {
+        answer.access = Access::Denied;
+    }
+    let range = line("read").and_then(parse_json::<RangeResponse>);
+    answer.serves_reads = answer.is_denied() || range.is_some_and(|range| range.header.is_some());
+    Some(answer)
 }
 
 /// Why etcdctl got no status or no member list from the node's own etcd.
@@ -127,26 +129,4 @@ pub fn error(output: &str) -> &str {
 
 fn parse_json<T: DeserializeOwned>(text: &str) -> Option<T> {
     serde_json::from_value(sanitize::json_response(serde_json::from_str(text).ok()?)).ok()
-}
-
-impl RunningEtcd {
-    /// `status` is the response that `seen` was parsed from.
-    pub(crate) fn new(seen: &MemberSeen, status: &StatusResponse, access: Access) -> Self {
-        Self {
-            cluster: seen.cluster,
-            id: seen.id,
-            version: Some(seen.version),
-            index: status.raft_index,
-            members: seen.knows.clone(),
-            leader: seen.leader,
-            quorum: seen.reads && seen.leader.is_some() && !seen.knows.is_empty(),
-            revision: Some(status.header.revision),
-            db_bytes: seen.db_bytes,
-            is_full: seen.has_alarm("NOSPACE"),
-            is_corrupt: seen.has_alarm("CORRUPT"),
-            downgrade: status.downgrade(),
-            access,
-            tls_error: Marker::OldCa.is_on(seen).then(|| Marker::OldCa.as_str().to_owned()),
-        }
-    }
 }

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::{
-    Answer,
+    Answer, MemberAnswer,
     attempt::Attempt,
     authentication::Authentication,
-    facts::{RunningEtcd, Tls},
+    facts::Tls,
     gateway_user::GatewayUser,
     inspect::Inspection,
     listener::Listener,
@@ -20,11 +20,11 @@ use crate::event::{TaskId, observation::KnownMember};
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Queries {
     /// The status of the node's etcd. Absent without a process, and unknown if it does not respond.
-    pub running: Answer<RunningEtcd>,
+    pub running: Answer<MemberAnswer>,
     /// The members that an etcd without a quorum lists on its peer port.
     pub peer_members: Answer<Vec<KnownMember>>,
     /// The status of members whose nodes are not surveyed, queried from this node.
-    pub remote_members: Answer<Vec<RunningEtcd>>,
+    pub remote_members: Answer<Vec<MemberAnswer>>,
     /// The etcd user in the JSON gateway's certificate, followed by the users in former
     /// certificates that the running gateway may still present. Asked only if authentication is
     /// on, or the user is about to change.

@@ -8,8 +8,9 @@ use serde::{Deserialize, Deserializer, de::Error};
 use serde_json::Value;
 
 use crate::{
-    cluster::{ClusterId, EtcdVersion, MemberId, MemberName},
-    event::observation::{KnownMember, MemberSeen},
+    cluster::{ClusterId, MemberId, MemberName},
+    event::observation::KnownMember,
+    logic::survey::MemberAnswer,
 };
 
 /// The response to `GET /version`.
@@ -56,7 +57,7 @@ pub(crate) struct StatusResponse {
     pub(crate) raft_index: u64,
     /// Added in etcd 3.4.
     #[serde(deserialize_with = "integer")]
-    pub(crate) raft_applied_index: u64,
+    raft_applied_index: u64,
     /// Includes the active alarms. Added in etcd 3.4.
     errors: Option<Vec<String>>,
     is_learner: bool,
@@ -72,10 +73,6 @@ struct DowngradeInfo {
 }
 
 impl StatusResponse {
-    pub(crate) fn downgrade(&self) -> Option<EtcdVersion> {
-        self.downgrade_info.as_ref().filter(|info| info.enabled)?.target_version.parse().ok()
-    }
-
     /// If the member is a learner: a member list with nothing but its own entry.
     pub(crate) fn list_of_learner(&self) -> Option<MemberListResponse> {
         let entry = ListedMember { id: self.header.member_id, is_learner: true, ..<_>::default() };
@@ -87,24 +84,32 @@ impl StatusResponse {
     }
 
     /// Combines the status with the member list. Returns `None` if either is not from etcd.
-    pub(crate) fn observation(
+    pub(crate) fn answer(
         &self,
         node: &MemberName,
         list: MemberListResponse,
-    ) -> Option<MemberSeen> {
-        Some(MemberSeen {
-            node: node.clone(),
-            cluster: ClusterId(self.header.cluster_id),
-            id: MemberId(self.header.member_id),
+    ) -> Option<MemberAnswer> {
+        let Header { cluster_id, member_id, revision, raft_term } = self.header;
+        let (cluster, id) = (ClusterId(cluster_id), MemberId(member_id));
+        // These counters start at 1.
+        let if_reported = |counter| (counter != 0).then_some(counter);
+        let downgrade = self.downgrade_info.as_ref().filter(|info| info.enabled);
+
+        let mut answer = MemberAnswer {
             leader: self.leader(),
-            term: self.header.raft_term,
-            version: self.version.parse().ok()?,
+            term: Some(raft_term),
             db_bytes: self.db_size,
-            reads: false,
-            took_us: 0,
-            knows: list.members?.into_iter().map(KnownMember::from).collect(),
-            errors: self.errors.clone().unwrap_or_default(),
-        })
+            members: list.members?.into_iter().map(KnownMember::from).collect(),
+            revision: if_reported(revision),
+            raft_index: if_reported(self.raft_index),
+            applied_index: if_reported(self.raft_applied_index),
+            downgrade: downgrade.and_then(|info| info.target_version.parse().ok()),
+            ..MemberAnswer::new(node.clone(), cluster, id, self.version.parse().ok()?)
+        };
+        for error in self.errors.iter().flatten() {
+            answer.add_error(error.clone());
+        }
+        Some(answer)
     }
 }
 
@@ -277,10 +282,10 @@ mod tests {
         let node = "n1".parse().unwrap();
         let list = r#"{"members":[{}]}"#;
         let status: StatusResponse = parse(r#"{"version":"3.4.23","errors":["no leader"]}"#);
-        let seen = status.observation(&node, parse(list)).unwrap();
-        assert_eq!((seen.leader, seen.term, seen.errors.len()), (None, 0, 1));
-        assert_eq!(status.observation(&node, parse("{}")), None);
-        assert_eq!(parse::<StatusResponse>("{}").observation(&node, parse(list)), None);
+        let seen = status.answer(&node, parse(list)).unwrap();
+        assert_eq!((seen.leader, seen.term, seen.errors.len()), (None, Some(0), 1));
+        assert_eq!(status.answer(&node, parse("{}")), None);
+        assert_eq!(parse::<StatusResponse>("{}").answer(&node, parse(list)), None);
     }
 
     #[test]

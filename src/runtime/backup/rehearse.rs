@@ -56,7 +56,8 @@ pub fn rehearse(
     progress: Progress<'_>,
 ) -> Result<Rehearsal, BackupError> {
     let needed = snapshot.content.version.unwrap_or(releases::FIRST);
-    let version = |facts: &Facts| facts.running().map_or(facts.installed, |etcd| etcd.version);
+    let version =
+        |facts: &Facts| facts.running().map_or(facts.installed, |etcd| Some(etcd.version));
     let leads = |facts: &Facts| facts.running().is_some_and(|etcd| etcd.leader == Some(etcd.id));
 
     let mut surveyed = nodes.survey_all()?;

@@ -272,7 +272,7 @@ fn has_expired_root_user(node: &mut Node, facts: &Facts, now_unix: i64) -> bool 
 }
 
 fn has_quorum(facts: &Facts) -> bool {
-    facts.running().is_some_and(|etcd| etcd.quorum)
+    facts.has_quorum()
 }
 
 /// A backup harms nothing, so without a lock, the only cluster on the nodes is good enough.
@@ -368,7 +368,7 @@ fn keep(
             cluster: cluster.clone(),
             cluster_id: facts.and_then(Facts::owner).map(|(_, id)| id),
             node: node.clone(),
-            etcd_version: facts.and_then(|f| f.running().map_or(f.installed, |etcd| etcd.version)),
+            etcd_version: facts.and_then(|f| f.running().map_or(f.installed, |etcd| Some(etcd.version))),
             taken_unix,
             quorum,
             agreement,

@@ -57,9 +57,8 @@ impl Overview {
         let inputs = inputs(config, known.as_ref(), &digest);
 
         // A check can verify any cluster that serves with TLS, even one that is not adopted.
-        let serves = |SurveyedNode { facts, .. }: &SurveyedNode| {
-            facts.running().is_some_and(|etcd| etcd.quorum) && !facts.lacks_tls()
-        };
+        let serves =
+            |SurveyedNode { facts, .. }: &SurveyedNode| facts.has_quorum() && !facts.lacks_tls();
         let assessment = if !config.is_mutating() && surveys.values().any(serves) {
             Assessment::as_found(inputs, &mut surveys)
         } else {

@@ -22,7 +22,7 @@ use std::{
 use self::{route::Detour, tunnels::Tunnels};
 use crate::{
     cluster::{Address, Cluster, EtcdVersion, Member, MemberName},
-    event::observation::{KnownMember, MemberSeen},
+    event::observation::KnownMember,
     logic::{
         diagnose::{
             evidence::{self, Evidence},
@@ -30,12 +30,13 @@ use crate::{
         },
         findings::Diagnosis,
         script::Script,
-        status::{DownCause, MemberStatus, NoAnswerKind, Reach, Readings, Status},
+        status::{DownCause, MemberStatus, NoAnswerKind, Reach, Status},
         steps::verify::{
             measurement::is_at_quota,
             strain::{self, InspectedMember, NodeOverload, OverloadMetrics},
         },
         survey::{
+            MemberAnswer,
             journal::{self, JournalTail},
             records::RecordedState,
         },
@@ -45,7 +46,7 @@ use crate::{
             connector::Connector,
             etcd::{
                 RequestError,
-                client::{PolledMember, identity_for, query_as_client},
+                client::{Reply, identity_for, query_as_client},
                 identity::ServedChains,
             },
             exec::unix_ms,
@@ -396,7 +397,11 @@ impl StatusReader {
         polls == 0 || members.get(polls % members.len().max(1)) == Some(member)
     }
 
-    fn query_over_ssh(&self, mut node: Node, member: &Member) -> Result<Answer, RequestError> {
+    fn query_over_ssh(
+        &self,
+        mut node: Node,
+        member: &Member,
+    ) -> Result<MemberAnswer, RequestError> {
         let response = self.query_one(node.host(), member);
         // After any other error, the SSH connection may be broken.
         if matches!(response, Ok(_) | Err(RequestError::NotListening(_))) {
@@ -405,12 +410,16 @@ impl StatusReader {
         response
     }
 
-    fn query_one(&self, host: &mut dyn Host, member: &Member) -> Result<Answer, RequestError> {
+    fn query_one(
+        &self,
+        host: &mut dyn Host,
+        member: &Member,
+    ) -> Result<MemberAnswer, RequestError> {
         let identity = identity_for(&self.vault, &member.name)?.recording(&self.served);
         let cached = self.constants().remove(&member.address);
         let version = cached.map(|cached| cached.version);
         let write_path = cached.is_none() || self.tests_write_path(member);
-        let PolledMember { seen, readings, metrics } =
+        let Reply { answer: seen, metrics } =
             query_as_client(host, member, identity, version, write_path)?;
 
         // A restart between two polls may have raised the quota.
@@ -424,7 +433,7 @@ impl StatusReader {
             strain.insert(member.address, metrics.strain);
         }
         self.constants().insert(member.address, Constants { version: seen.version, quota_bytes });
-        Ok((seen, readings))
+        Ok(seen)
     }
 
     /// Takes the cached connection to a member's node, or opens a new one.
@@ -447,8 +456,6 @@ impl StatusReader {
         self.constants.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
-
-type Answer = (MemberSeen, Readings);
 
 /// The result of a request whose thread has panicked.
 fn internal_error() -> RequestError {

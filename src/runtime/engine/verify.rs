@@ -14,7 +14,7 @@ use super::{
     diagnose::failures,
     etcd::{
         RequestError,
-        client::{EtcdClient, Extras, MemberDetails},
+        client::{EtcdClient, Extras, Reply},
         identity::TlsIdentity,
     },
     exec::{elapsed_micros, run_all, unix_ms},
@@ -23,7 +23,7 @@ use super::{
 };
 use crate::{
     cluster::{EtcdVersion, Member, MemberName},
-    event::{Intent, Observation, RunEvent, observation::MemberSeen},
+    event::{Intent, Observation, RunEvent},
     logic::{
         findings::Diagnosis,
         record::Entry,
@@ -31,10 +31,10 @@ use crate::{
         steps::verify::{
             self, Query,
             measurement::{FailedRequest, Measurement},
-            stall,
+            stall::{self, Position},
             strain::{self, NodeOverload},
         },
-        survey::{marker::Marker, response::RangeResponse},
+        survey::{MemberAnswer, response::RangeResponse},
     },
     pki::Bundle,
     runtime::ssh::{Cancel, Host, HostError, https::TlsFault},
@@ -259,13 +259,13 @@ impl Verifier {
             let answer =
                 self.client(version, host).query(Extras { metrics: true, write_path: true });
             match answer.map_err(|error| blame(host, error)) {
-                Ok(details) => {
-                    measurement.position = details.position();
+                Ok(reply) => {
+                    measurement.position = Position::of(&reply.answer);
                     let is_overdue = attempt > 1 && started_at.elapsed() > SETTLE_TIMEOUT;
-                    let may_resume = stall::may_be_cut_off(&details.observation)
+                    let may_resume = stall::may_be_cut_off(&reply.answer)
                         && node.firewall_changed_at.is_some_and(|at| at.elapsed() < RESUME_TIMEOUT);
-                    if (self.has_settled(&details.observation) || is_overdue) && !may_resume {
-                        return Ok(self.report_member(details, measurement, emit));
+                    if (self.has_settled(&reply.answer) || is_overdue) && !may_resume {
+                        return Ok(self.report_member(reply, measurement, emit));
                     }
                 }
                 Err(RequestError::Node(error)) if is_fatal(&error) => return Err(error),
@@ -283,21 +283,21 @@ impl Verifier {
         Ok(QueryOutcome::NoResponse)
     }
 
-    fn has_settled(&self, seen: &MemberSeen) -> bool {
+    fn has_settled(&self, seen: &MemberAnswer) -> bool {
         // The cluster may have more members than the cluster file.
-        let started = seen.knows.iter().filter(|listed| !listed.client_urls.is_empty());
+        let started = seen.members.iter().filter(|listed| !listed.client_urls.is_empty());
         let knows_all = started.count() > self.others.len();
-        seen.leader.is_some() && seen.reads && knows_all
+        seen.leader.is_some() && seen.serves_reads && knows_all
     }
 
     fn report_member(
         &self,
-        details: MemberDetails,
+        reply: Reply,
         measurement: &mut Measurement,
         emit: &mut EventSink<'_>,
     ) -> QueryOutcome {
-        let MemberDetails { observation: seen, metrics, .. } = details;
-        let is_rejected = Marker::OldCa.is_on(&seen);
+        let Reply { answer: seen, metrics } = reply;
+        let is_rejected = seen.has_other_ca;
         emit(RunEvent::Seen { what: Observation::Member(seen) }.into());
 
         measurement.quota_bytes = metrics.quota_bytes;

@@ -254,7 +254,7 @@ impl ChapterBuilder {
                 self.node_steps.clear();
             }
             RunEvent::Seen { what: Observation::Node(seen) } => {
-                self.has_found_cluster |= seen.runs();
+                self.has_found_cluster |= seen.is_running;
             }
             RunEvent::Seen { what: Observation::Changes { changes } } if !changes.is_empty() => {
                 self.has_found_cluster = true;
@@ -318,6 +318,7 @@ mod tests {
 
     use super::*;
     use crate::event::Looked;
+    use crate::runtime::history::run_log_reader::parse_event;
 
     #[test]
     fn a_drill_is_a_chapter_without_a_second_end() {
@@ -390,7 +391,7 @@ mod tests {
         let keys = |logs: &[&str]| {
             let mut chapters = ChapterBuilder::default();
             for line in logs.iter().flat_map(|log| log.lines()) {
-                chapters.apply(0, &serde_json::from_str(line).unwrap());
+                chapters.apply(0, &parse_event(line).unwrap());
             }
             chapters.all.into_iter().map(|chapter| chapter.key).join(" ")
         };

@@ -156,6 +156,7 @@ fn is_final(event: &Record) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::runtime::history::run_log_reader::parse_event;
     use crate::{
         event::{Ended, Step, TaskId},
         logic::{
@@ -176,7 +177,7 @@ mod tests {
         let setup = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
         let repair = include_str!("../../../tests/fixtures/0.2-dev/repair.ndjson");
         for line in setup.lines().chain(repair.lines()) {
-            log.write(&serde_json::from_str(line).unwrap()).unwrap();
+            log.write(&parse_event(line).unwrap()).unwrap();
         }
         let reader = RunLogReader::open(&path).unwrap();
         assert_eq!(reader.notes(), Vec::<String>::new());
@@ -214,7 +215,7 @@ mod tests {
         assert!(fs::metadata(&path).unwrap().len() < SOFT_LIMIT_BYTES + (2 << 20));
         let text = fs::read_to_string(&path).unwrap();
         let last: Vec<Record> =
-            text.lines().rev().take(3).map(|line| serde_json::from_str(line).unwrap()).collect();
+            text.lines().rev().take(3).map(|line| parse_event(line).unwrap()).collect();
         let mark = RunEvent::Marked { text: TRUNCATION_NOTICE.to_owned() };
         let last: Vec<_> = last.into_iter().map(|record| record.event).collect();
         assert_eq!(last, [end, RunEvent::Ready, mark]);
@@ -229,7 +230,7 @@ mod tests {
         let mut log =
             RunLog::new(file.reopen().unwrap(), file.path().into()).with_preface(preface.into());
         for line in include_str!("../../../tests/fixtures/screens/healthy.ndjson").lines() {
-            log.write(&serde_json::from_str(line).unwrap()).unwrap();
+            log.write(&parse_event(line).unwrap()).unwrap();
         }
         let reader = RunLogReader::open(file.path()).unwrap();
         let pages = reader.chapters().iter().take(3).map(|chapter| {

@@ -121,13 +121,14 @@ pub fn continued_lab(newest_first: impl Iterator<Item = Run>) -> Vec<Run> {
 mod tests {
     use super::*;
     use crate::event::Intent;
+    use crate::runtime::history::run_log_reader::parse_event;
 
     const SETUP: &str = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
     const CHECK: &str = include_str!("../../../tests/fixtures/screens/agrees.ndjson");
 
     #[test]
     fn a_later_run_in_a_log_is_timed_from_its_own_start() {
-        let first: Vec<Record> = SETUP.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
+        let first: Vec<Record> = SETUP.lines().map(|l| parse_event(l).unwrap()).collect();
         let second = first.iter().map(|s| Record { ms: s.ms + 90_000, ..s.clone() });
         let runs = split(&first.iter().cloned().chain(second).collect::<Vec<_>>());
         assert_eq!(runs.len(), 2);

@@ -24,10 +24,10 @@ use crate::{
         reconcile,
         script::layout::{ROOT_USER_CERT, ROOT_USER_KEY},
         steps::{backup::schedule, configure::client_address},
-        survey::{Facts, facts::RunningEtcd, settings},
+        survey::{Facts, settings},
     },
     pki::{client::Client, root_user},
-    runtime::after_file,
+    runtime::{after_file, import::members::ListedCluster},
 };
 
 /// etcd's own default for `--initial-cluster-token`.
@@ -51,7 +51,7 @@ pub(super) fn member_name(listed: &KnownMember) -> Result<MemberName, ImportErro
 pub(super) fn describe(
     name: ClusterName,
     login: Login,
-    running: RunningEtcd,
+    running: ListedCluster,
     mut nodes: Vec<Node>,
 ) -> Result<Discovery, ImportError> {
     nodes.sort_by(|a, b| a.member.name.cmp(&b.member.name));
@@ -181,7 +181,7 @@ fn data_dir(facts: &Facts) -> PathBuf {
     dir.unwrap_or(file::DATA_DIR).trim_end_matches('/').into()
 }
 
-fn member_notes(running: &RunningEtcd, members: &[Node]) -> Vec<String> {
+fn member_notes(running: &ListedCluster, members: &[Node]) -> Vec<String> {
     let unstarted = running.members.iter().filter(|listed| listed.name.is_empty());
     let mut notes: Vec<_> = unstarted
         .map(|listed| format!("Member {} has never started, so it is not in the file.", listed.id))
@@ -406,7 +406,7 @@ impl Discovery {
             let name = &node.member.name;
             let is_down = node.survey.is_err() && !node.may_be_up;
             match self.add_pair(node, pair, [tls.cert_of(name), tls.key_of(name)]) {
-                Err(_) if is_down && self.running.quorum => self.leave_out(name),
+                Err(_) if is_down && self.running.has_quorum => self.leave_out(name),
                 added => added?,
             }
         }

@@ -20,7 +20,6 @@ use crate::{
         script::{Script, layout::ROOT_USER_CERT, quote},
         survey::{
             self, Answer, Facts,
-            facts::RunningEtcd,
             inspect::{self, Inspection},
             local_etcd, peer_ports,
             process::Process,
@@ -36,6 +35,7 @@ use crate::{
             exec::run_one,
             observe::{self, service},
         },
+        import::members::ListedCluster,
         ssh::{
             Cancel, Host, aliases,
             ssh_config::{Settings, UserSource, expand_tilde},
@@ -221,7 +221,7 @@ fn to_member(
 fn survey_members(
     connector: &SshConnector,
     entry: &Entry,
-    running: &RunningEtcd,
+    running: &ListedCluster,
     logins: Vec<(&KnownMember, Member)>,
     entry_survey: NodeSurvey,
     cancel: &Cancel,
@@ -323,7 +323,7 @@ fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
 
     let answer = query_on_node(host, &facts, &process).map_err(|error| error.to_string())?;
     let problem = match &answer {
-        Ok(running) if running.quorum => None,
+        Ok(running) if running.has_quorum() => None,
         _ if expired.is_some() => expired,
         Ok(_) => Some("it has no quorum".to_owned()),
         Err(error) => Some(format!("etcdctl fails with {:?}", error.message)),

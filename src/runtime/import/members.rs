@@ -2,16 +2,41 @@
 
 use super::Node;
 use crate::{
-    cluster::{ClusterId, MemberId},
+    cluster::{ClusterId, EtcdVersion, MemberId},
     event::observation::KnownMember,
-    logic::survey::{Facts, facts::RunningEtcd, service::Service},
+    logic::survey::{Facts, MemberAnswer, service::Service},
 };
+
+/// The cluster according to the first machine.
+pub struct ListedCluster {
+    pub cluster: ClusterId,
+    /// The first machine's member.
+    pub id: MemberId,
+    pub version: Option<EtcdVersion>,
+    pub members: Vec<KnownMember>,
+    pub has_quorum: bool,
+    /// The Raft index at which a quorum has confirmed the members.
+    pub index: Option<u64>,
+}
+
+impl From<&MemberAnswer> for ListedCluster {
+    fn from(answer: &MemberAnswer) -> Self {
+        Self {
+            cluster: answer.cluster,
+            id: answer.id,
+            version: Some(answer.version),
+            members: answer.members.clone(),
+            has_quorum: answer.has_quorum(),
+            index: answer.raft_index.filter(|_| answer.has_quorum()),
+        }
+    }
+}
 
 /// What the node's etcd reports. If it lists no members, those that it was first started with count,
 /// whose IDs are unknown until [`identify`].
-pub(super) fn first_list(facts: &Facts) -> Option<RunningEtcd> {
+pub(super) fn first_list(facts: &Facts) -> Option<ListedCluster> {
     if let Some(running) = facts.running().filter(|running| !running.members.is_empty()) {
-        return Some(running.clone());
+        return Some(running.into());
     }
 
     let process = facts.process.as_ref()?;
@@ -39,7 +64,14 @@ pub(super) fn first_list(facts: &Facts) -> Option<RunningEtcd> {
     }
     let version = facts.running_version();
     let is_listed = members.iter().any(|member| member.id == id);
-    is_listed.then(|| RunningEtcd { version, ..RunningEtcd::without_status(cluster, id, members) })
+    is_listed.then_some(ListedCluster {
+        cluster,
+        id,
+        version,
+        members,
+        has_quorum: false,
+        index: None,
+    })
 }
 
 /// Without a cluster file, the survey finds data only in the default directory.
@@ -53,7 +85,7 @@ pub(super) fn matches(listed: &KnownMember, cluster: ClusterId, facts: &Facts) -
 }
 
 /// Completes a list from [`first_list`]. Returns `None` if a member's ID stays unknown.
-pub(super) fn identify(running: &mut RunningEtcd, nodes: &mut [Node]) -> Option<()> {
+pub(super) fn identify(running: &mut ListedCluster, nodes: &mut [Node]) -> Option<()> {
     for node in nodes.iter_mut().filter(|node| node.listed.client_urls.is_empty()) {
         let facts = &node.survey.as_ref().ok()?.facts;
         let advertised = facts.process.iter().flat_map(|p| p.urls("ETCD_ADVERTISE_CLIENT_URLS"));

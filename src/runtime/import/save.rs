@@ -78,7 +78,7 @@ fn new_lock(found: &Discovery) -> ClusterLock {
     let members = found.running.members.iter().cloned().map(LockedMember::from).collect();
     let mut lock = ClusterLock::new(found.running.cluster, members);
     lock.owner = Some(LockOwner::from(&found.cluster));
-    lock.index = found.running.quorum.then_some(found.running.index);
+    lock.index = found.running.index;
     lock.lacks_certificates = found.certificates.is_empty();
     lock.has_unknown_clients = !lock.lacks_certificates;
     lock.client_listeners.clone_from(&found.client_listeners);

@@ -5,13 +5,10 @@ use std::{fs, path::Path};
 use super::{describe::*, *};
 use crate::{
     cluster::{Cluster, ClusterId, Digest, EtcdVersion, Login, MemberId},
-    logic::{
-        plan::Access,
-        survey::{
-            Answer,
-            process::Process,
-            records::{FileVersion, InstalledSchedule},
-        },
+    logic::survey::{
+        Answer, MemberAnswer,
+        process::Process,
+        records::{FileVersion, InstalledSchedule},
     },
     pki::{Authority, Subject},
     runtime::history::cluster_lock,
@@ -19,22 +16,15 @@ use crate::{
 
 const PEM: [&str; 4] = [PEER_CA, CLIENT_CA, PEER_PAIR[0], SERVER_PAIR[0]];
 
-fn running(nodes: &[Node]) -> RunningEtcd {
-    RunningEtcd {
-        cluster: ClusterId(7),
-        id: MemberId(1),
-        version: Some(EtcdVersion::new(3, 5, 36)),
-        index: 9,
+fn running(nodes: &[Node]) -> MemberAnswer {
+    let version = EtcdVersion::new(3, 5, 36);
+    MemberAnswer {
+        raft_index: Some(9),
         members: nodes.iter().map(|node| node.listed.clone()).collect(),
         leader: Some(MemberId(1)),
-        quorum: true,
+        serves_reads: true,
         revision: Some(5),
-        db_bytes: 0,
-        is_full: false,
-        is_corrupt: false,
-        access: Access::Open,
-        downgrade: None,
-        tls_error: None,
+        ..MemberAnswer::new("n1".parse().unwrap(), ClusterId(7), MemberId(1), version)
     }
 }
 
@@ -87,7 +77,7 @@ fn import(edit: impl Fn(u64, &mut Node)) -> Result<Discovery, ImportError> {
     for node in &mut nodes {
         edit(node.listed.id.0, node);
     }
-    describe("prod".parse().unwrap(), Login::default(), running(&nodes), nodes.into())
+    describe("prod".parse().unwrap(), Login::default(), (&running(&nodes)).into(), nodes.into())
 }
 
 fn process(node: &mut Node) -> &mut Process {
@@ -195,12 +185,12 @@ fn the_pair_that_the_client_port_accepts_is_copied() {
 #[test]
 fn on_arm64_only_an_etcd_that_needs_its_override_cannot_be_taken_over() {
     for (minor, is_package, is_refused) in [(4, false, true), (4, true, false), (5, false, false)] {
-        let version = Some(EtcdVersion::new(3, minor, 23));
+        let version = EtcdVersion::new(3, minor, 23);
         let found = import(|_, node| {
             set(node, "ETCD_UNSUPPORTED_ARCH", "arm64");
             let facts = &mut node.survey.as_mut().unwrap().facts;
             facts.arch = "aarch64".to_owned();
-            facts.installed = if is_package { version } else { None };
+            facts.installed = is_package.then_some(version);
             facts.queries.running.found_mut().unwrap().version = version;
         });
         let obstacle = found.unwrap().obstacle.map(|why| why.contains("ETCD_UNSUPPORTED_ARCH"));

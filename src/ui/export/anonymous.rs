@@ -173,7 +173,7 @@ fn collect_other_ids(replacer: &mut Replacer, events: &[Record]) {
             }
             RunEvent::Seen { what: Observation::Member(seen) } => {
                 ids.extend([seen.cluster.to_string(), seen.id.to_string()]);
-                ids.extend(seen.knows.iter().map(|member| member.id.to_string()));
+                ids.extend(seen.members.iter().map(|member| member.id.to_string()));
             }
             _ => {}
         }
@@ -230,7 +230,17 @@ fn replace_field(name: &str, value: Value, replacer: &mut Replacer) -> Value {
     // These values are identifiers of the log format, and must not change.
     let is_schema_field = matches!(
         name,
-        "is" | "kind" | "key" | "remedy_key" | "status" | "step" | "steps" | "task" | "id"
+        "is" | "kind"
+            | "access"
+            | "stall"
+            | "alarm"
+            | "key"
+            | "remedy_key"
+            | "status"
+            | "step"
+            | "steps"
+            | "task"
+            | "id"
     );
     if is_schema_field && !is_hex_id(&value) { value } else { replace_strings(value, replacer) }
 }

@@ -379,11 +379,12 @@ mod tests {
     use std::convert::Infallible;
 
     use super::*;
+    use crate::runtime::history::run_log_reader::parse_event;
 
     const HEALTHY: &str = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
 
     fn events(log: &str) -> Vec<Record> {
-        log.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+        log.lines().map(|line| parse_event(line).unwrap()).collect()
     }
 
     fn times(events: &[Record], options: &RenderOptions) -> Vec<(u64, u64)> {

@@ -2,6 +2,8 @@
 
 use std::{fmt::Write, ops::Range};
 
+use itertools::Itertools;
+
 use super::{
     markdown::{escape_markdown, fenced, html, row, table_header},
     run_record::{RunRecord, Task, TaskRecord, outcome_lines},
@@ -243,7 +245,7 @@ pub(super) fn render_machines(run: &RunRecord) -> String {
             (None, None) => "not installed".to_owned(),
         };
         let existing =
-            if seen.there.is_empty() { "nothing".to_owned() } else { seen.there.join("; ") };
+            if seen.is_fresh() { "nothing".to_owned() } else { seen.traces.iter().join("; ") };
         let free = room(seen.free_bytes);
         out.push_str(&row([
             seen.node.as_str(),

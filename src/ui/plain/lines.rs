@@ -266,9 +266,9 @@ fn format_survey(seen: &NodeSeen) -> String {
         (Some(_), _) | (None, None) => None,
         (None, Some(version)) => Some(format!("etcd {version} available")),
     };
-    let existing = match seen.there.as_slice() {
+    let existing = match seen.traces.as_slice() {
         [] => "nothing set up yet".to_owned(),
-        some => format!("found: {}", some.join(", ")),
+        some => format!("found: {}", some.iter().join(", ")),
     };
     let parts = [Some(seen.system.clone()), etcd, Some(free), Some(existing)];
     parts.into_iter().flatten().join(", ")

@@ -208,7 +208,7 @@ fn cluster_facts(state: &RunView) -> Vec<String> {
         let name = state.name_of(leader).map_or_else(|| leader.to_string(), ToString::to_string);
         facts.push(format!("leader {name}"));
     }
-    if let Some(term) = answered.iter().map(|m| m.term).max() {
+    if let Some(term) = answered.iter().filter_map(|m| m.term).max() {
         facts.push(format!("raft term {term}"));
     }
 
@@ -252,8 +252,8 @@ pub fn proof_lines(state: &RunView) -> Vec<String> {
     let matching_ids = members().filter(|(n, m)| m.id == n.plan.id).count();
     let cluster = state.started.as_ref().map(|s| s.cluster_id);
     let in_cluster = members().filter(|(_, m)| Some(m.cluster) == cluster).count();
-    let complete_lists = members().filter(|(_, m)| m.knows.len() >= count).count();
-    let read = members().filter(|(_, m)| m.reads).count();
+    let complete_lists = members().filter(|(_, m)| m.members.len() >= count).count();
+    let read = members().filter(|(_, m)| m.serves_reads).count();
     let paths: Vec<_> = state.nodes.iter().flat_map(|n| &n.paths).collect();
     let working = paths.iter().filter(|p| p.fault.is_none()).count();
     let restarted = state.findings.iter().filter(|f| f.id == FindingId::Restarted).count();

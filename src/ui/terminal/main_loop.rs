@@ -94,6 +94,7 @@ mod tests {
     use ratatui::backend::TestBackend;
 
     use super::*;
+    use crate::runtime::history::run_log_reader::parse_event;
     use crate::{event::RunEvent, logic::record::Record};
 
     #[test]
@@ -101,7 +102,7 @@ mod tests {
         let mut model = Model::default();
         model.capabilities.rerun = true;
         for line in include_str!("../../../tests/fixtures/screens/agrees.ndjson").lines() {
-            update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).unwrap())));
+            update(&mut model, Msg::Run(Box::new(parse_event(line).unwrap())));
         }
         let (messages, inbox) = channel();
         messages.send(Msg::Key(crossterm::event::KeyCode::Char('r').into())).unwrap();

@@ -23,8 +23,7 @@ use std::{
 use quorate::{
     cluster::Cluster,
     event::{Ended, table},
-    logic::record::Record,
-    runtime::history::{cluster_lock, connections},
+    runtime::history::{cluster_lock, connections, run_log_reader::parse_event},
     ui::export::frames::{Frame, RenderOptions, render_frames, render_still},
 };
 use ratatui::buffer::Cell;
@@ -55,7 +54,7 @@ fn run_on_sample(command: &str, name: &str, options: &[&str]) -> String {
 /// are on the screen together.
 #[track_caller]
 fn assert_replay_shows(log: &str, moments: &[&[&str]]) {
-    let parse = |line| serde_json::from_str::<Record>(line).unwrap();
+    let parse = |line| parse_event(line).unwrap();
     let events: Vec<_> = text(&sample(log)).lines().map(parse).collect();
     let mut remaining = moments.iter().peekable();
     let on_frame = |frame: &Frame<'_>| {

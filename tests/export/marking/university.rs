@@ -7,7 +7,7 @@ use quorate::{
         record::{Entry, Record},
         training::{course::Course, handout},
     },
-    runtime::history::runs,
+    runtime::history::{run_log_reader::parse_event, runs},
     ui::export::report::{Detail, markdown},
 };
 
@@ -41,7 +41,7 @@ fn a_locked_exercise_is_not_required_and_the_teacher_is_told() {
 fn the_handouts_mistakes_are_listed_once_and_do_not_count() {
     let log = include_str!("../../fixtures/0.5/student/setup.ndjson");
     let mut records: Vec<Record> =
-        log.lines().map(|line| serde_json::from_str(line).expect("a record")).collect();
+        log.lines().map(|line| parse_event(line).expect("a record")).collect();
     let run = runs::split(&records).remove(0);
 
     for node in &run.started.members {

@@ -244,7 +244,7 @@ fn a_member_that_has_rejoined_has_the_id_that_etcd_reports() {
     let (old, new) = (scene.model.run.nodes[2].plan.id, MemberId(0xabcd_ef01_2345_6789));
     let mut status = scene.status("+++");
     for seen in status.members.iter_mut().flat_map(|member| &mut member.response) {
-        seen.knows[2].id = new;
+        seen.members[2].id = new;
         seen.id = if seen.id == old { new } else { seen.id };
     }
     scene.finish(JobResult::Refreshed(Box::new(status)));
@@ -348,7 +348,9 @@ fn the_write_rate_is_the_growth_of_the_revision() {
     for (revision, rate) in [(100, None), (130, Some(600)), (130, Some(0)), (7, None)] {
         scene.wait(3);
         let mut status = scene.status("+++");
-        status.members.iter_mut().for_each(|member| member.readings.revision = Some(revision));
+        for answer in status.members.iter_mut().flat_map(|member| &mut member.response) {
+            answer.revision = Some(revision);
+        }
         scene.finish(JobResult::Refreshed(Box::new(status)));
         assert_eq!(
             scene.model.live.vitals.samples().back().expect("a poll").writes_per_minute,

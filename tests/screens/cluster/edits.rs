@@ -13,7 +13,7 @@ use quorate::{
         steps::Operation,
     },
     pki::Validity,
-    runtime::ssh::prompt::Prompt,
+    runtime::{history::run_log_reader::parse_event, ssh::prompt::Prompt},
     ui::screen::{
         Context, Effect, Exit, Job, JobError, JobResult, Model, Msg, OpenedFrom, Overlay, PageId,
         RunCommand,
@@ -149,7 +149,7 @@ fn back_from_a_plan_returns_to_the_filled_form_while_the_cluster_is_checked() {
     let mut model = switch(plan, &effects, Model::default());
     type_text(&mut model, "0");
     for line in crate::AGREES.lines() {
-        update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
+        update(&mut model, Msg::Run(Box::new(parse_event(line).expect("an event"))));
         assert_shows(&model, "Setting max-wals ▸ Value 70");
     }
 
@@ -397,7 +397,7 @@ fn the_plan_lists_a_member_that_stays_although_it_is_not_in_the_file() {
     let mut model = Model::default();
     for line in include_str!("../../fixtures/screens/rolled-back.ndjson").lines() {
         if model.page != PageId::Review {
-            update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
+            update(&mut model, Msg::Run(Box::new(parse_event(line).expect("an event"))));
         }
     }
     model.run.state.nodes.pop();

@@ -5,6 +5,7 @@ use quorate::{
     cluster::MemberName,
     event::{Remedy, RunEvent, Step},
     logic::{record::Record, steps::Operation},
+    runtime::history::run_log_reader::parse_event,
     ui::screen::{
         Effect, Exit, Job, JobError, Model, Msg, PageId, RunCommand, StepStatus,
         cluster::{
@@ -26,7 +27,7 @@ pub(crate) fn failure() -> Model {
     (model.capabilities.shell, model.capabilities.save, model.capabilities.rerun) =
         (true, true, true);
     for line in NO_PACKAGES.lines().filter(|line| !line.contains("\"is\":\"run_ended\"")) {
-        let mut record: Record = serde_json::from_str(line).expect("an event of a run");
+        let mut record: Record = parse_event(line).expect("an event of a run");
         if let RunEvent::Found { finding } = &mut record.event {
             // Keep the catalog's evidence. The comparison with the other nodes is a separate event.
             finding.evidence.truncate(2);
@@ -307,7 +308,7 @@ fn a_reset_is_never_offered_as_the_undo_of_a_change() {
 fn after_a_rollback_only_the_step_that_failed_is_marked() {
     let mut model = Model::default();
     for line in crate::ROLLED_BACK.lines() {
-        update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
+        update(&mut model, Msg::Run(Box::new(parse_event(line).expect("an event"))));
     }
     let screen = ui_text(&model);
     assert!(screen.contains("was rolled back") && screen.contains("✗ Start"), "{screen}");

@@ -11,6 +11,7 @@ use quorate::{
             history::{MAX_MOMENTS, Transition},
         },
     },
+    runtime::history::run_log_reader::parse_event,
     ui::{
         export::frames::{RenderOptions, render_frames},
         screen::{Model, Overlay},
@@ -49,7 +50,7 @@ fn the_history_has_a_fixed_size() {
         let what =
             format!(r#"{{"kind":"member","node":"icc-etcd-1","up":{},"term":2}}"#, ms % 2 == 0);
         let line = format!(r#"{{"ms":{ms},"event":{{"is":"drill","what":{what}}}}}"#);
-        model.run.apply(&serde_json::from_str(&line).expect("a record"));
+        model.run.apply(&parse_event(&line).expect("a record"));
     }
     assert_eq!(model.run.history.moments().len(), MAX_MOMENTS);
 }

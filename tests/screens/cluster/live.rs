@@ -7,7 +7,7 @@ use quorate::{
     logic::{
         findings::{FixKind, Key, found, values},
         record::Record,
-        status::{DownCause, MemberStatus, Reach, Readings, Status},
+        status::{DownCause, MemberStatus, Reach, Status},
         training::course::Course,
     },
     runtime::{engine::etcd::RequestError, ssh::https::TlsFault},
@@ -39,7 +39,7 @@ pub(crate) fn status(model: &Model, down: &[usize]) -> Status {
     let reads = left > model.run.nodes.len() / 2;
     let asked = model.run.nodes.iter().enumerate().map(|(at, node)| {
         let mut seen = node.member.clone().expect("a member");
-        seen.reads = reads;
+        seen.serves_reads = reads;
         let output = if down.contains(&at) {
             Err(RequestError::NotListening(2379).into())
         } else {
@@ -56,7 +56,6 @@ pub(crate) fn status(model: &Model, down: &[usize]) -> Status {
             response: output,
             quota_bytes: None,
             cause: why,
-            readings: Readings::default(),
             reach: Reach::Direct,
         }
     });

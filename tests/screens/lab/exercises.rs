@@ -444,7 +444,7 @@ fn a_replay_shows_each_kind_of_problem_as_the_screen_did() {
         let mut status = status(&lab.model, &[]);
         match (error, &mut status.members[2].response) {
             (Some(error), response) => *response = Err(error.into()),
-            (None, response) => response.as_mut().expect("it is up").reads = false,
+            (None, response) => response.as_mut().expect("it is up").serves_reads = false,
         }
         lab.send(Msg::Done(JobResult::Refreshed(Box::new(status.clone()))));
         // A replay always shows the first entry as selected.
@@ -558,7 +558,7 @@ fn the_headline_of_a_partition_is_its_symptom_until_the_answer() {
     let mut lab = Lab::new(HEALTHY);
     lab.start(named("partition"));
     let mut status = status(&lab.model, &[]);
-    status.members[lab.victims()[0]].response.as_mut().expect("it is up").reads = false;
+    status.members[lab.victims()[0]].response.as_mut().expect("it is up").serves_reads = false;
     lab.send(Msg::Done(JobResult::Refreshed(Box::new(status))));
     lab.assert_shows(&["cannot serve clients"], &["reach the others"]);
     lab.press(&[Char('s')]);

@@ -6,6 +6,7 @@ use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Step, drill::Drilled},
     logic::record::Record,
+    runtime::history::run_log_reader::parse_event,
     ui::{
         export::{
             frames::{RenderOptions, render_still},
@@ -36,7 +37,7 @@ impl Lab {
     fn new(log: &str, mode: RunMode) -> Self {
         let mut model = Model::from(Context { window: (80, 24), mode, ..Context::default() });
         model.capabilities.refresh = true;
-        let future = log.lines().rev().map(|line| serde_json::from_str(line).expect("a record"));
+        let future = log.lines().rev().map(|line| parse_event(line).expect("a record"));
         Self { model, future: future.collect(), log: Vec::new(), scripts: Vec::new() }
     }
 

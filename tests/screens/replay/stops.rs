@@ -3,7 +3,11 @@
 use quorate::{
     event::RunEvent,
     logic::record::Record,
-    runtime::history::{chapters::spans, excerpt::Moments, run_log_reader::chapters},
+    runtime::history::{
+        chapters::spans,
+        excerpt::Moments,
+        run_log_reader::{chapters, parse_event},
+    },
     ui::export::frames::{RenderOptions, render_still},
 };
 use ratatui::buffer::Cell;
@@ -11,7 +15,7 @@ use ratatui::buffer::Cell;
 /// A real setup, a drill and a repair, without the presenter's own chapters.
 fn unmarked_run() -> Vec<Record> {
     let lines = include_str!("../../../assets/demo/run.ndjson").lines();
-    let records = lines.map(|line| serde_json::from_str::<Record>(line).expect("a record"));
+    let records = lines.map(|line| parse_event(line).expect("a record"));
     records.filter(|record| !matches!(record.event, RunEvent::Marked { .. })).collect()
 }
 

@@ -10,6 +10,7 @@ use quorate::{
             guidance::{Part, Pause, PausedChange},
         },
     },
+    runtime::history::run_log_reader::parse_event,
     ui::screen::{Effect, Model, Msg, Overlay, PageId, RunCommand, update},
 };
 
@@ -36,7 +37,7 @@ fn at_first_change() -> Model {
     model.capabilities.shell = true;
     let mut lines = REPAIR.lines();
     while model.page != PageId::Review {
-        let record = serde_json::from_str(lines.next().expect("a review")).expect("an event");
+        let record = parse_event(lines.next().expect("a review")).expect("an event");
         update(&mut model, Msg::Run(Box::new(record)));
     }
     pause(&mut model, None);
@@ -98,8 +99,7 @@ fn an_upgrade_shows_the_running_versions_and_its_own_lesson() {
     let mut model = Model::default();
     let mut lines = include_str!("../../fixtures/0.3/operator/upgrade.ndjson").lines();
     while model.page != PageId::Review {
-        let mut record: Record =
-            serde_json::from_str(lines.next().expect("a review")).expect("an event");
+        let mut record: Record = parse_event(lines.next().expect("a review")).expect("an event");
         if let (
             RunEvent::Seen { what: Observation::Node(_) },
             Some(Detail::Leadership { version, .. }),

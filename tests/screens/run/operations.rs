@@ -10,6 +10,7 @@ use quorate::{
         record::{Detail, Entry, Record},
         steps::{Consents, Operation, OperationKind, Request},
     },
+    runtime::history::run_log_reader::parse_event,
     ui::screen::{Effect, Exit, Model, Msg, OpenedFrom, RunCommand, RunMode, update},
 };
 
@@ -51,9 +52,11 @@ fn an_empty_plan_does_not_hide_a_full_database_from_someone_who_opens_the_cluste
     for (alarms, opens_cluster_page) in [(vec![], false), (vec!["NOSPACE".to_owned()], true)] {
         let mut model = empty_plan();
         (model.mode, model.capabilities.back) = (RunMode::Live, Some(OpenedFrom::Welcome));
-        for record in AGREES.lines().flat_map(serde_json::from_str::<Record>) {
+        for record in AGREES.lines().filter_map(parse_event) {
             if let RunEvent::Seen { what: Observation::Member(mut seen) } = record.event {
-                seen.errors.clone_from(&alarms);
+                for alarm in &alarms {
+                    seen.add_error(alarm.clone());
+                }
                 emit(&mut model, RunEvent::Seen { what: Observation::Member(seen) });
             }
         }
@@ -135,7 +138,7 @@ fn the_plan_and_the_result_of_a_restore_say_what_changes_for_clients() {
     assert_shown(&model);
 
     for line in RESTORE.lines().skip_while(|line| !line.contains(r#""is":"went""#)) {
-        update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("a record"))));
+        update(&mut model, Msg::Run(Box::new(parse_event(line).expect("a record"))));
     }
     assert!(large_text(&model).contains("Your cluster is up"));
     assert_shown(&model);

@@ -13,6 +13,7 @@ use quorate::{
         steps::{NodeFiles, Operation},
         survey::Facts,
     },
+    runtime::history::run_log_reader::parse_event,
     ui::screen::{
         Effect, Exit, Job, JobError, Model, Msg, OpenedFrom, PageId, RunCommand, RunMode,
         exit_summary,
@@ -297,8 +298,7 @@ fn a_failed_login_is_shown_as_failed_and_offers_the_replacement() {
     let node: quorate::cluster::MemberName = "icc-etcd-2".parse().expect("a name");
     let mut lines = include_str!("../../fixtures/0.3/operator/upgrade.ndjson").lines();
     while model.page != PageId::Review {
-        let mut record: Record =
-            serde_json::from_str(lines.next().expect("a review")).expect("an event");
+        let mut record: Record = parse_event(lines.next().expect("a review")).expect("an event");
         if let RunEvent::StepEnded { node: ended_on, outcome, .. } = &mut record.event
             && *ended_on == node
         {

@@ -3,6 +3,7 @@
 use crossterm::event::KeyCode;
 use quorate::{
     logic::record::Record,
+    runtime::history::run_log_reader::parse_event,
     ui::screen::{Model, Msg, Overlay, PageId, kit::keymap::Command, update},
 };
 use ratatui::style::{Color, Modifier};
@@ -56,7 +57,7 @@ impl Node<'_> {
             .then(|| json!({"is": "tasks", "commands": {"packages": COMMAND}, "settings": 17}));
         let ms = self.model.run.ms.max(9000) + 1;
         let line = json!({"ms": ms, "event": event, "detail": detail}).to_string();
-        update(self.model, Msg::Run(serde_json::from_str(&line).expect("a record")));
+        update(self.model, Msg::Run(Box::new(parse_event(&line).expect("a record"))));
     }
 
     /// Finishes `done` tasks, and starts the next one.
@@ -227,7 +228,7 @@ fn an_older_log_shows_its_commands_and_nothing_red_or_yellow() {
     let mut model = Model::default();
     let mut shown = String::new();
     for line in OLD_SETUP.lines() {
-        let record: Record = serde_json::from_str(line).expect("a record");
+        let record: Record = parse_event(line).expect("a record");
         update(&mut model, Msg::Run(Box::new(record)));
         if model.page == PageId::Run && !line.contains(r#""is":"probed""#) {
             let frame = frame(&mut model, DESIGNED_SIZE);

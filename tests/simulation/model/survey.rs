@@ -9,14 +9,14 @@ use quorate::{
     cluster::{Cluster, Etcd, MemberName, backup::BackupPolicy},
     event::{Step, TaskId},
     logic::{
-        plan::{Access, CertificateState, Trust},
+        plan::{CertificateState, Trust},
         reconcile::addresses_to_query,
         script::{layout, task_name},
         side_ports::{METRICS_FLAG, METRICS_URL},
         steps::{NodeInputs, SurveyedNode},
         survey::{
-            Answer, Facts,
-            facts::{Data, OtherDataDir, Replacement, RunningEtcd, Tls},
+            Answer, Facts, MemberAnswer,
+            facts::{Data, OtherDataDir, Replacement, Tls},
             process::{Process, UNIT},
             records::{InstalledSchedule, TimerState},
         },
@@ -139,9 +139,11 @@ impl Operator {
         facts.queries.inspection.ca_changed = machine.trusted_cas != machine.running_trusted_cas;
         let accepts_us = machine.running_trusted_cas & 1 << self.ca != 0;
         let distrust = (!accepts_us).then(|| "unknown certificate authority".to_owned());
-        facts.queries.running = Answer::or_unknown(
-            status(world, node).map(|etcd| RunningEtcd { tls_error: distrust, ..etcd }),
-        );
+        facts.queries.running = Answer::or_unknown(status(world, node).map(|etcd| MemberAnswer {
+            has_other_ca: distrust.is_some(),
+            tls_error: distrust,
+            ..etcd
+        }));
         let has_list = facts.running().is_some_and(|etcd| !etcd.members.is_empty());
         if !has_list && accepts_us && responds(world, node) {
             facts.queries.peer_members = Answer::Found(member_list(&log.members));
@@ -294,27 +296,25 @@ fn responds(world: &World, node: MachineIndex) -> bool {
 }
 
 /// etcd answers clients only once it has found a quorum. A learner answers nothing but its status.
-fn status(world: &World, node: MachineIndex) -> Option<RunningEtcd> {
+fn status(world: &World, node: MachineIndex) -> Option<MemberAnswer> {
     let machine = &world.machines[node];
     let log = world.log(node).filter(|_| machine.ready && responds(world, node))?;
     let learns = log.members.get(log.member).is_some_and(|member| member.learner);
     let quorum = machine.leader.is_some() && !learns;
     let has_shrunk =
         world.compacted && machine.defragmented_at.is_some() && !world.has_large_values;
-    Some(RunningEtcd {
-        cluster: cluster_id(log.cluster),
-        id: member_id(log.member),
-        version: Some(RELEASES[machine.running_release]),
-        index: log.index.into(),
+    let (cluster, id) = (cluster_id(log.cluster), member_id(log.member));
+    let mut answer = MemberAnswer {
+        raft_index: Some(log.index.into()),
         members: if quorum { member_list(&log.members) } else { Vec::new() },
         leader: machine.leader.and_then(|leader| Some(member_id(world.log(leader)?.member))),
-        quorum,
+        serves_reads: quorum,
         revision: Some(log.revision.into()),
         db_bytes: world.exceeded_quota.filter(|_| !has_shrunk).map_or(0, quota_bytes),
-        is_full: world.exceeded_quota.is_some(),
-        is_corrupt: false,
-        downgrade: None,
-        access: Access::Open,
-        tls_error: None,
-    })
+        ..MemberAnswer::new("n".parse().unwrap(), cluster, id, RELEASES[machine.running_release])
+    };
+    if world.exceeded_quota.is_some() {
+        answer.add_error("NOSPACE".to_owned());
+    }
+    Some(answer)
 }

@@ -1,16 +1,18 @@
 //! The output of `quorate status --json`. Scripts depend on it: add fields, and never rename one.
 
 use serde::Serialize;
+use serde_json::{Map, Value, json};
 
 use super::Summary;
 use crate::{
     app::status::StatusReport,
-    cluster::{Address, ClusterName, EtcdVersion, MemberId, MemberName, application::Application},
+    cluster::{Address, ClusterName, MemberName, application::Application},
     logic::{
         connect::Client,
         findings::Diagnosis,
         status::MemberStatus,
         steps::backup::status::{BackupEntry, BackupStatus},
+        survey::MemberAnswer,
     },
 };
 
@@ -57,15 +59,7 @@ struct MemberJson<'a> {
 #[derive(Serialize)]
 #[serde(untagged)]
 enum ResponseJson<'a> {
-    Answered {
-        id: MemberId,
-        leader: bool,
-        version: EtcdVersion,
-        db_bytes: u64,
-        quota_bytes: Option<u64>,
-        took_us: u64,
-        errors: &'a [String],
-    },
+    Answered(Map<String, Value>),
     Failed {
         error: String,
         #[serde(skip_serializing_if = "Option::is_none")]
@@ -113,19 +107,48 @@ fn application<'a>(client: &'a Client, state: &'a str) -> ApplicationJson<'a> {
 
 fn member(member: &MemberStatus) -> MemberJson<'_> {
     let response = match &member.response {
-        Ok(seen) => ResponseJson::Answered {
-            id: seen.id,
-            leader: seen.leader == Some(seen.id),
-            version: seen.version,
-            db_bytes: seen.db_bytes,
-            quota_bytes: member.quota_bytes,
-            took_us: seen.took_us,
-            errors: &seen.errors,
-        },
+        Ok(answer) => ResponseJson::Answered(answer_fields(answer, member.quota_bytes)),
         Err(error) => ResponseJson::Failed {
             error: error.to_string(),
             cause: member.cause.as_ref().map(|cause| cause.message.as_str()),
         },
     };
     MemberJson { name: &member.name, address: member.address, up: member.is_up(), response }
+}
+
+/// Every field of the answer, so that a new one needs no code here.
+fn answer_fields(answer: &MemberAnswer, quota_bytes: Option<u64>) -> Map<String, Value> {
+    let Value::Object(mut fields) = json!(answer) else { return Map::new() };
+    // The output already has these, as `name`, `up` and `members`.
+    for repeated in ["node", "reads", "knows"] {
+        fields.remove(repeated);
+    }
+    fields.insert("leader".to_owned(), json!(answer.leader == Some(answer.id)));
+    fields.insert("quota_bytes".to_owned(), json!(quota_bytes));
+    fields
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::logic::{status::tests::status, survey::member_answer::Stall};
+
+    #[test]
+    fn a_member_has_its_promised_fields_and_each_fact_of_its_answer() {
+        let mut status = status(&[Ok(true), Ok(true)]);
+        status.members[0].quota_bytes = Some(1000);
+        status.members[0].response.as_mut().unwrap().stall = Some(Stall::Unexplained);
+        let [leader, follower] = [0, 1].map(|index| json!(member(&status.members[index])));
+
+        let expected = json!({
+            "name": "n1", "address": "10.0.0.1", "up": true, "id": "1", "leader": true,
+            "version": "3.6.17", "db_bytes": 0, "quota_bytes": 1000, "took_us": 0, "errors": [],
+            "stall": "unexplained", "term": 2,
+        });
+        for (name, value) in expected.as_object().unwrap() {
+            assert_eq!(leader.get(name), Some(value), "{name}");
+        }
+        assert_eq!((&follower["leader"], &follower["stall"]), (&json!(false), &Value::Null));
+        assert_eq!(leader.get("knows"), None);
+    }
 }

@@ -7,11 +7,11 @@ use crate::{
     app::{Exit, status::StatusReport},
     base::columns::Columns,
     cluster::ClusterName,
-    event::observation::MemberSeen,
     logic::{
         connect::Expiry,
         findings::{FindingId, Key},
         status::{MemberStatus, Status},
+        survey::MemberAnswer,
     },
     ui::{plain::lines::Paint, screen::kit::text::bytes_of},
 };
@@ -83,13 +83,13 @@ fn table(status: &Status) -> String {
     format!("\n{lines}")
 }
 
-fn cells(report: &MemberSeen, member: &MemberStatus) -> [String; 4] {
+fn cells(report: &MemberAnswer, member: &MemberStatus) -> [String; 4] {
     let role = match report.leader {
         Some(leader) if leader == report.id => "leader",
-        None if report.reads => "",
+        None if report.serves_reads => "",
         None => "no leader",
         Some(_) if member.is_learner() => "learner",
-        Some(_) if !report.reads => "no quorum",
+        Some(_) if !report.serves_reads => "no quorum",
         Some(_) => "",
     };
     let latency = format!("{} ms", report.took_us.div_ceil(1000));

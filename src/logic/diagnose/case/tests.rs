@@ -3,7 +3,7 @@ use crate::{
     cluster::{ClusterId, EtcdVersion, MemberId, file::tests::lab},
     event::{
         Finding, Intent, MemberPlan, Observation, RunEvent, RunStarted, TaskId, TaskPlan,
-        observation::{MemberSeen, PathSeen},
+        observation::PathSeen,
     },
     logic::{
         findings::{Occasion, Verdict, decide},
@@ -11,6 +11,7 @@ use crate::{
         record::Record,
         script::{Script, Task},
         steps::verify::{self, measurement::Measurement},
+        survey::MemberAnswer,
     },
 };
 
@@ -62,18 +63,17 @@ impl Scene {
                 continue;
             }
 
-            let seen = MemberSeen {
-                node: member.name.clone(),
-                cluster: ClusterId(1),
-                id: MemberId(id),
+            let seen = MemberAnswer {
                 leader: Some(MemberId(1)),
-                term: 2,
-                version: EtcdVersion::new(3, 6, 17),
-                db_bytes: 0,
-                reads: true,
-                took_us: 0,
-                knows: knows.clone(),
-                errors: Vec::new(),
+                term: Some(2),
+                serves_reads: true,
+                members: knows.clone(),
+                ..MemberAnswer::new(
+                    member.name.clone(),
+                    ClusterId(1),
+                    MemberId(id),
+                    EtcdVersion::new(3, 6, 17),
+                )
             };
             state.apply(&Record::new(1, RunEvent::Seen { what: Observation::Member(seen) }));
         }
@@ -408,7 +408,7 @@ fn a_wrong_address_explains_why_its_member_cannot_read() {
     let mut scene = Scene::new("", true);
     let third = &scene.state.nodes[2];
     let name = third.plan.name.clone();
-    let seen = MemberSeen { reads: false, ..third.member.clone().unwrap() };
+    let seen = MemberAnswer { serves_reads: false, ..third.member.clone().unwrap() };
     scene.state.apply(&Record::new(2, RunEvent::Seen { what: Observation::Member(seen) }));
     assert!(scene.finding().contains("did not answer a consistent read"));
 

@@ -9,7 +9,7 @@ use crate::{
     logic::{
         plan::Access,
         script::quote,
-        survey::{facts::RunningEtcd, service::Service},
+        survey::{MemberAnswer, service::Service},
     },
 };
 
@@ -72,7 +72,7 @@ impl FreeSpace {
     /// If a database `is_full`, the next write raises the alarm, even if there is none yet.
     pub(super) fn new(
         service: &Service,
-        etcd: &RunningEtcd,
+        etcd: &MemberAnswer,
         compacts: bool,
         is_full: bool,
     ) -> Option<Self> {
@@ -83,7 +83,7 @@ impl FreeSpace {
             compact: revision
                 .map(|to| format!("{etcdctl} compact --physical {to} --command-timeout 1h")),
             defragment: format!("{etcdctl} defrag --cluster --command-timeout 1h"),
-            disarm: (is_full && !etcd.is_corrupt).then(|| format!("{etcdctl} alarm disarm")),
+            disarm: (is_full && !etcd.is_corrupt()).then(|| format!("{etcdctl} alarm disarm")),
         })
     }
 
@@ -106,7 +106,7 @@ impl FreeSpace {
 
 pub(super) fn change_members(
     service: &Service,
-    etcd: &RunningEtcd,
+    etcd: &MemberAnswer,
     removed: impl IntoIterator<Item = MemberId>,
     added: Option<&Service>,
 ) -> Option<String> {
@@ -192,11 +192,11 @@ fn name(service: &Service) -> &str {
 }
 
 /// Uses variables, because etcdctl refuses a flag whose variable a login profile has set.
-fn export(service: &Service, etcd: &RunningEtcd) -> Option<String> {
+fn export(service: &Service, etcd: &MemberAnswer) -> Option<String> {
     let own = etcd.members.iter().find(|entry| entry.id == etcd.id)?;
     let mut variables = vec![("ENDPOINTS", own.client_urls.first()?.clone())];
     variables.extend(tls_files(service));
-    if etcd.version.is_none_or(|version| version.lacks(Feature::EtcdctlDefaultsToV3)) {
+    if etcd.version.lacks(Feature::EtcdctlDefaultsToV3) {
         variables.push(("API", "3".to_owned()));
     }
     // etcdctl then asks for the password.

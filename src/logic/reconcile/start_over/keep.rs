@@ -205,7 +205,7 @@ fn data_dir_to_keep<'a>(
 
 /// The member's etcd, unless the cluster file already has one of the same minor version.
 fn version_to_keep(SurveyedNode { facts, inputs }: &SurveyedNode) -> Option<KeptVersion> {
-    let running = facts.running()?.version?;
+    let running = facts.running()?.version;
     let wanted = inputs.etcd.version.or(facts.installed);
     if wanted.is_some_and(|wanted| wanted.minor == running.minor && wanted >= running) {
         None

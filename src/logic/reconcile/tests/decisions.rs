@@ -21,7 +21,7 @@ fn one_by_one(kind: ChangeKind, numbers: &[usize]) -> Vec<(ChangeKind, Vec<usize
 
 pub(super) fn install(world: &mut World, number: usize, version: &str) {
     let version = version.parse().ok();
-    world.etcd(number).version = version;
+    world.etcd(number).version = version.unwrap();
     world.node(number).installed = version;
     world.node(number).upstream = version;
 }
@@ -123,7 +123,7 @@ fn an_unfinished_upgrade_can_go_back_or_continue() {
 #[test]
 fn no_member_restarts_under_the_alarm_corrupt() {
     let mut world = upgrade("3.5.37", "3.6.18");
-    world.etcd(3).is_corrupt = true;
+    world.etcd(3).add_error("CORRUPT".into());
     assert_eq!(refusal(&mut world), Some(Reason::Corrupt));
 }
 
@@ -220,7 +220,7 @@ fn the_alarm_corrupt_is_cleared_only_once_all_members_are_proved_to_agree() {
     use ChangeKind::{ClearCorruptAlarm, JoinAsLearner, Promote, Remove};
     let alarmed = |hashes| {
         serving(|w| {
-            w.etcd(3).is_corrupt = true;
+            w.etcd(3).add_error("CORRUPT".into());
             w.set_hashes(hashes);
         })
     };
@@ -259,7 +259,7 @@ fn a_serving_member_is_replaced_only_if_it_is_named_and_a_quorum_has_other_data(
     world.etcd(2).revision = Some(8);
     assert_eq!(refusal(&mut world), Some(Reason::NewerData { node: 1, theirs: 8, ours: 7 }));
     // It was asked one log entry later. That explains one more revision, but not two.
-    world.etcd(2).index += 1;
+    *world.etcd(2).raft_index.as_mut().unwrap() += 1;
     assert_eq!(refusal(&mut world), None);
     world.etcd(2).revision = Some(9);
     assert_eq!(refusal(&mut world), Some(Reason::NewerData { node: 1, theirs: 9, ours: 7 }));
@@ -351,7 +351,7 @@ fn nothing_runs_beyond_the_reviewed_plan() {
 fn a_takeover_keeps_the_version_and_takes_the_leader_last() {
     let mut world = serving(|w| {
         for number in 1..=5 {
-            w.etcd(number).version = "3.5.37".parse().ok();
+            w.etcd(number).version = "3.5.37".parse().unwrap();
             w.node(number).process.as_mut().unwrap().ignores_env_file = true;
         }
     });

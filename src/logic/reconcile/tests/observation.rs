@@ -144,14 +144,14 @@ fn cases() -> Vec<Case> {
         case("Observed.older_file", World::change_elsewhere, true),
         case("Observed.target_version", |w| w.set_target_version("3.6.17"), Some(V)),
         case("Observed.downgrade", |w| w.etcd(2).downgrade = Some(V), Some(V)),
-        case("Observed.corrupt", |w| w.etcd(2).is_corrupt = true, true),
+        case("Observed.corrupt", |w| w.etcd(2).add_error("CORRUPT".into()), true),
         case("Observed.agreeing", |w| w.set_hashes([1, 2, 1, 1, 2]), [0, 2, 3].map(|at| serving(|_| ()).list()[at].id)),
         case("Node.refuses_new_certificates", |w| w.node(1).queries.refuses_local_certificates = Answer::Found(true), true),
         case("Observed.access", |w| w.etcd(2).access = Access::Denied, Some(Access::Denied)),
         case("Observed.access", |w| w.stop(1..=5), NONE),
         case("Observed.lacking_root_user", |w| drifts(w, task_name::ROOT_USER_CERT), [0]),
-        case("Observed.space", |w| w.etcd(2).is_full = true, Space::StaleAlarm),
-        case("Observed.space", |w| (w.etcd(2).is_full, w.etcd(2).db_bytes) = (true, 2 << 30), Space::Full),
+        case("Observed.space", |w| w.etcd(2).add_error("NOSPACE".into()), Space::StaleAlarm),
+        case("Observed.space", |w| { w.etcd(2).add_error("NOSPACE".into()); w.etcd(2).db_bytes = 2 << 30; }, Space::Full),
         case("Firewalls.stale_after_removal", leaving_member, BTreeMap::from([(serving(|_| ()).list()[4].id, [0, 1, 2, 3])])),
         case("Firewalls.with_missing_rules", |w| turn_on(w, &[1], &[]), [0, 1, 2, 3, 4]),
         case("Firewalls.with_stale_rules", stale_client, [0, 1, 2, 3, 4]),
@@ -205,16 +205,16 @@ fn cases() -> Vec<Case> {
         case("Data.damaged", |w| { w.stop([1]); w.node(1).data = Some(Data::Unknown); }, true),
         case("MemberReport.id", other_member, MemberId(9)),
         case("MemberReport.cluster", other_cluster, ClusterId(9)),
-        case("MemberReport.version", |w| w.etcd(1).version = Some(V), Some(V)),
+        case("MemberReport.version", |w| w.etcd(1).version = V, Some(V)),
         case("MemberReport.revision", |w| w.etcd(1).revision = None, NONE),
         case("MemberReport.revision", |w| { silent(w); w.node(1).queries.inspection.revision = Some(9); }, Some(9)),
-        case("MemberReport.index", |w| w.etcd(1).index = 9, Some(9)),
+        case("MemberReport.index", |w| w.etcd(1).raft_index = Some(9), Some(9)),
         case("MemberReport.index", silent, NONE),
         case("MemberReport.is_leader", |w| w.etcd(1).leader = None, false),
         case("MemberReport.location", |w| runs_at(w, SIXTH_ADDRESS), MemberLocation::Moved),
         case("MemberReport.location", |w| { silent(w); runs_at(w, SIXTH_ADDRESS); }, MemberLocation::Moved),
         case("MemberReport.has_new_ca", |w| w.tls(1).certificate = CertificateState::OldCa, false),
-        case("MemberReport.consistent", |w| w.etcd(1).quorum = false, false),
+        case("MemberReport.consistent", |w| w.etcd(1).serves_reads = false, false),
         case("MemberReport.members", silent, NONE),
         case("MemberEntry.id", other_member, MemberId(9)),
         case("MemberEntry.node", |w| w.etcd(1).members[0].peer_urls = entry(1, "", SIXTH_ADDRESS).peer_urls, NONE),
@@ -242,7 +242,8 @@ fn a_member_that_answers_no_client_is_described_by_its_disk_and_peer_port() {
     let healthy = serving(|_| ()).assess().observed.reports.remove(0);
     let mut world = serving(silent);
     world.node(1).queries.peer_members = Answer::or_unknown(world.list.clone());
-    let expected = MemberReport { index: None, is_leader: false, consistent: false, ..healthy };
+    let expected =
+        MemberReport { version: None, index: None, is_leader: false, consistent: false, ..healthy };
     assert_eq!(world.assess().observed.reports[0], expected);
     world.tls(1).trust = Trust::Old;
     assert!(!world.assess().observed.reports[0].has_new_ca);

@@ -38,7 +38,8 @@ fn with_package(members: usize, content: Content) -> World {
         let version = first.offered;
         first.package = version;
         first.installed = version;
-        first.queries.running = Answer::Found(RunningEtcd { revision: Some(1), version, ..etcd });
+        first.queries.running =
+            Answer::Found(MemberAnswer { revision: Some(1), version: version.unwrap(), ..etcd });
         first.process = Some(Process { settings: BTreeMap::new(), ..etcd_process() });
     })
 }

@@ -5,6 +5,7 @@ use crate::{
         record::{Detail, Entry, Record},
         run_view::RunView,
     },
+    runtime::history::run_log_reader::parse_event,
 };
 
 const SETUP: &str = include_str!("../../../../tests/fixtures/screens/healthy.ndjson");
@@ -13,7 +14,7 @@ const REPAIR: &str = include_str!("../../../../tests/fixtures/screens/repair.ndj
 
 fn play(log: &str, until_ms: u64) -> RunView {
     let mut view = RunView::default();
-    let records = log.lines().map(|line| serde_json::from_str::<Record>(line).unwrap());
+    let records = log.lines().map(|line| parse_event(line).unwrap());
     records.filter(|record| record.ms <= until_ms).for_each(|record| view.apply(&record));
     view
 }
@@ -51,7 +52,7 @@ fn the_packages_own_etcd_wins_no_election_in_the_new_cluster() {
         view.tracker.set_leader(&node.parse().unwrap(), alone, Some(alone));
     }
 
-    let records = SETUP.lines().map(|line| serde_json::from_str::<Record>(line).unwrap());
+    let records = SETUP.lines().map(|line| parse_event(line).unwrap());
     records.filter(|record| record.ms > 3_000).for_each(|record| view.apply(&record));
     assert_eq!(view.history.transitions(), play(SETUP, u64::MAX).history.transitions());
 }
@@ -149,7 +150,7 @@ fn another_etcd_on_a_node_does_not_cost_a_future_cluster_its_quorum() {
             .replacen(r#""there":[]"#, r#""there":["etcd is running"]"#, 1)
             .replace(r#""intent":"up""#, &format!(r#""intent":"{intent}""#));
         let mut view = RunView::default();
-        let records = log.lines().map(|line| serde_json::from_str::<Record>(line).unwrap());
+        let records = log.lines().map(|line| parse_event(line).unwrap());
         for record in records.take_while(|record| record.event != RunEvent::Ready) {
             view.apply(&record);
         }

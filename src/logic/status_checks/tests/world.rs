@@ -12,12 +12,12 @@ use crate::{
         Cluster, ClusterId, Digest, Member, MemberId, MemberName, application::Application,
         etcd::variable,
     },
-    event::observation::{KnownMember, MemberSeen},
+    event::observation::KnownMember,
     logic::{
         connect::{client_status::ClientStatus, members_ca::MembersCa},
         findings::{Findings, Occasion, decide},
         reconcile::folder_age::{FolderVersion, LastRun},
-        status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
+        status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Reach, Status},
         status_checks::{
             Observed, members,
             node_report::NodeReport,
@@ -25,7 +25,7 @@ use crate::{
             served::{FolderCopy, ServedCertificate, ServedCertificates},
         },
         steps::{NodeFiles, configure::env_file},
-        survey::records::FileVersion,
+        survey::{MemberAnswer, records::FileVersion},
     },
 };
 
@@ -397,18 +397,18 @@ impl World {
 
     fn answer(&self, n: u8) -> MemberStatus {
         let up = self.nodes.values().filter(|node| node.is_up).count();
-        let seen = self.nodes.get(&n).filter(|node| node.is_up).map(|node| MemberSeen {
-            node: name(n),
-            cluster: ClusterId(1),
-            id: MemberId(n.into()),
+        let seen = self.nodes.get(&n).filter(|node| node.is_up).map(|node| MemberAnswer {
             leader: self.nodes.keys().next().map(|first| MemberId((*first).into())),
-            term: 2,
-            version: node.applied.version.parse().unwrap(),
+            term: Some(2),
             db_bytes: self.db_bytes,
-            reads: up > self.nodes.len() / 2,
-            took_us: 0,
-            knows: self.nodes.keys().copied().map(entry).collect(),
-            errors: Vec::new(),
+            serves_reads: up > self.nodes.len() / 2,
+            members: self.nodes.keys().copied().map(entry).collect(),
+            ..MemberAnswer::new(
+                name(n),
+                ClusterId(1),
+                MemberId(n.into()),
+                node.applied.version.parse().unwrap(),
+            )
         });
         MemberStatus {
             name: name(n).to_string(),
@@ -416,7 +416,6 @@ impl World {
             response: seen.ok_or_else(|| NoAnswer::new(NoAnswerKind::NotListening, "refused")),
             quota_bytes: Some(1000),
             cause: None,
-            readings: Readings::default(),
             reach: Reach::Firewalled,
         }
     }

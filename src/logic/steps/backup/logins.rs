@@ -120,7 +120,7 @@ impl LoginChange {
 /// The authentication in the newest data. Changing a user raises no revision, so members with the
 /// same revision can disagree.
 fn newest(members: &[&Facts]) -> Option<Authentication> {
-    let serves = |facts: &Facts| facts.running().is_some_and(|etcd| etcd.quorum);
+    let serves = |facts: &Facts| facts.has_quorum();
     let has_quorum = members.iter().any(|facts| serves(facts));
     let highest = members.iter().map(|facts| facts.revision()).max()?;
     let is_newest =

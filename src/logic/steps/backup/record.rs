@@ -107,7 +107,7 @@ impl RestoreRecord {
 
     /// Whether the node's data may be moved aside without asking again.
     pub fn supersedes(&self, facts: &Facts) -> bool {
-        let serves = facts.running().is_some_and(|etcd| etcd.quorum);
+        let serves = facts.has_quorum();
         let is_listed =
             |(member, id)| self.superseded.contains(&member) && self.replaces.contains(&id);
         !serves && facts.owner().is_some_and(is_listed)

@@ -32,7 +32,7 @@ impl V2Api {
         let in_file = etcd.settings.get("enable-v2").map(String::as_str);
         // These are the values that Go's `strconv.ParseBool` takes for true.
         let is_true = |value: &str| matches!(value, "1" | "t" | "T" | "true" | "True" | "TRUE");
-        let running = facts.running().and_then(|etcd| etcd.version);
+        let running = facts.running().map(|etcd| etcd.version);
         let version = running.or(facts.installed).or(etcd.version).or(facts.offered);
         if on_node.into_iter().chain(in_file).any(is_true) {
             Self::On

@@ -2,18 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use strum::VariantArray;
-
 use super::{
     measurement::{Measurements, inspected_members},
     membership, paths, strain,
 };
 use crate::{
-    cluster::{MemberId, MemberName},
-    event::{Finding, RunState, Severity, observation::MemberSeen},
+    cluster::MemberName,
+    event::{Finding, RunState, Severity},
     logic::{
         findings::{self, Diagnosis, FindingId, Key, values},
-        survey::marker::Marker,
+        survey::{MemberAnswer, member_answer::AlarmKind},
     },
 };
 
@@ -22,7 +20,8 @@ pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis>
     let Some(started) = &state.started else { return Vec::new() };
     let members = || state.nodes.iter().filter(|node| !node.is_outside());
     // Without a quorum, the ID of a member that does not answer is only a prediction.
-    let has_quorum = members().any(|node| node.member.as_ref().is_some_and(|seen| seen.reads));
+    let has_quorum =
+        members().any(|node| node.member.as_ref().is_some_and(|seen| seen.serves_reads));
     let planned_ids: BTreeSet<_> = members()
         .filter(|node| has_quorum || node.member.is_some())
         .map(|node| node.plan.id)
@@ -69,7 +68,7 @@ pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis>
 
 /// Whether a member has refused this computer's certificate, because it is from a new CA.
 pub fn was_refused(state: &RunState) -> bool {
-    any_member_reports(state, Marker::OldCa)
+    answers(state).any(|answer| answer.has_other_ca)
 }
 
 /// Whether an earlier finding explains why the member did not respond.
@@ -81,26 +80,18 @@ fn is_explained(state: &RunState, name: &MemberName) -> bool {
 /// Whether quorate can use the test key. With authentication enabled, a healthy cluster may deny
 /// that.
 pub fn has_key_access(state: &RunState) -> bool {
-    !any_member_reports(state, Marker::AuthEnabled)
+    !answers(state).any(MemberAnswer::is_denied)
 }
 
 /// Why a drill's clients cannot use the cluster.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, VariantArray)]
-#[error("A drill cannot read and write here: {}.", self.marker().as_str())]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DrillAccessError {
+    #[error("A drill cannot read and write here: authentication is enabled.")]
     AuthEnabled,
+    #[error("A drill cannot read and write here: the JSON gateway is not available.")]
     NoGateway,
+    #[error("A drill cannot read and write here: the cluster still uses another CA.")]
     OldCa,
-}
-
-impl DrillAccessError {
-    fn marker(self) -> Marker {
-        match self {
-            Self::AuthEnabled => Marker::AuthEnabled,
-            Self::NoGateway => Marker::NoGateway,
-            Self::OldCa => Marker::OldCa,
-        }
-    }
 }
 
 /// Checks that a drill's clients can read and write.
@@ -108,13 +99,19 @@ impl DrillAccessError {
 /// # Errors
 /// Returns the first reason why they cannot.
 pub fn may_drill(state: &RunState) -> Result<(), DrillAccessError> {
-    let is_reported = |error: &DrillAccessError| any_member_reports(state, error.marker());
-    DrillAccessError::VARIANTS.iter().copied().find(is_reported).map_or(Ok(()), Err)
+    if !has_key_access(state) {
+        Err(DrillAccessError::AuthEnabled)
+    } else if answers(state).any(|answer| answer.lacks_gateway) {
+        Err(DrillAccessError::NoGateway)
+    } else if was_refused(state) {
+        Err(DrillAccessError::OldCa)
+    } else {
+        Ok(())
+    }
 }
 
-pub(super) fn any_member_reports(state: &RunState, marker: Marker) -> bool {
-    let mut members = state.nodes.iter().filter_map(|n| n.member.as_ref());
-    members.any(|member| marker.is_on(member))
+fn answers(state: &RunState) -> impl Iterator<Item = &MemberAnswer> {
+    state.nodes.iter().filter_map(|node| node.member.as_ref())
 }
 
 fn check_auth(state: &RunState, is_healthy: bool) -> Option<Diagnosis> {
@@ -126,49 +123,34 @@ fn check_auth(state: &RunState, is_healthy: bool) -> Option<Diagnosis> {
 }
 
 /// Reports a failed linearizable read. Learners are exempt, because they never serve one.
-fn check_read(name: &MemberName, status: &MemberSeen) -> Option<Diagnosis> {
-    (!status.reads && !status.is_learner())
+fn check_read(name: &MemberName, status: &MemberAnswer) -> Option<Diagnosis> {
+    (!status.serves_reads && !status.is_learner())
         .then(|| findings::found(Key::NO_READ, Some(name), values!()))
 }
 
 /// Returns one finding per kind of alarm, since every member reports the whole cluster's alarms.
 fn alarms(state: &RunState) -> Vec<Diagnosis> {
-    let members = state.nodes.iter().filter_map(|n| Some((&n.plan.name, n.member.as_ref()?)));
-    let errors = members.flat_map(|(name, status)| status.errors.iter().map(move |e| (name, e)));
-    let mut alarms: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
-    for (node, kind) in errors.filter_map(|(name, e)| parse_alarm(state, name, e)) {
-        alarms.entry(kind).or_default().extend(node);
-    }
-    alarms.into_iter().map(|(kind, nodes)| alarm_finding(&nodes, &kind)).collect()
-}
-
-/// Parses the member and kind from an error such as `memberID:1240489986 alarm:NOSPACE`.
-fn parse_alarm<'a>(
-    state: &'a RunState,
-    reporter: &'a MemberName,
-    error: &str,
-) -> Option<(Option<&'a MemberName>, String)> {
-    let Some((id, kind)) = error.trim().strip_prefix("memberID:").and_then(|e| e.split_once(' '))
-    else {
-        // "etcdserver: no leader" is not an alarm, and has its own finding.
-        let is_alarm = Marker::parse(error).is_none() && !error.starts_with("etcdserver: ");
-        return is_alarm.then(|| (Some(reporter), error.to_owned()));
+    let name_of = |id| {
+        let answer = answers(state).find(|answer| answer.id == id);
+        answer.map(|answer| &answer.node).or_else(|| state.name_of(id))
     };
-
-    let id = MemberId(id.parse().ok()?);
-    let ids = state.nodes.iter().filter_map(|n| Some((&n.plan.name, n.member.as_ref()?.id)));
-    let name = ids.into_iter().find(|(_, member_id)| *member_id == id).map(|(name, _)| name);
-    let kind = kind.trim().trim_start_matches("alarm:").to_owned();
-    Some((name.or_else(|| state.name_of(id)), kind))
+    let mut nodes_by_kind: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+    for answer in answers(state) {
+        for alarm in &answer.alarms {
+            let node = alarm.member.map_or(Some(&answer.node), name_of);
+            nodes_by_kind.entry(&alarm.kind).or_default().extend(node);
+        }
+    }
+    nodes_by_kind.into_iter().map(|(kind, nodes)| alarm_finding(&nodes, kind)).collect()
 }
 
-fn alarm_finding(nodes: &BTreeSet<&MemberName>, kind: &str) -> Diagnosis {
+fn alarm_finding(nodes: &BTreeSet<&MemberName>, kind: &AlarmKind) -> Diagnosis {
     let names: Vec<_> = nodes.iter().map(|name| name.as_str()).collect();
     let members = if names.is_empty() { "a member".to_owned() } else { names.join(", ") };
     let key = match kind {
-        "NOSPACE" => Key::ALARM_NOSPACE,
-        "CORRUPT" => Key::ALARM_CORRUPT,
-        _ => Key::ALARM,
+        AlarmKind::NoSpace => Key::ALARM_NOSPACE,
+        AlarmKind::Corrupt => Key::ALARM_CORRUPT,
+        AlarmKind::Other(_) => Key::ALARM,
     };
     let node = if nodes.len() == 1 { nodes.first().copied() } else { None };
     findings::found(key, node, values!(members = members, alarm = kind))

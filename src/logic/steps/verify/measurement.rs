@@ -14,12 +14,12 @@ use crate::{
     cluster::{MemberName, releases::Feature},
     event::{
         Intent, RunState,
-        observation::{KnownMember, MemberSeen},
+        observation::KnownMember,
         words::{all, capitalize, list},
     },
     logic::{
         findings::{Diagnosis, Key, Variant, found, values},
-        survey::{marker::Marker, response::DataHash},
+        survey::{MemberAnswer, response::DataHash},
     },
 };
 
@@ -92,13 +92,13 @@ pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) ->
     let members = state.nodes.iter().filter_map(|node| node.member.as_ref());
     let members: Vec<_> = members.filter(|seen| seen.cluster == started.cluster_id).collect();
     let is_complete = members.len() == state.nodes.len()
-        && members.iter().all(|seen| seen.reads)
+        && members.iter().all(|seen| seen.serves_reads)
         && state.nodes.iter().flat_map(|node| &node.paths).all(|path| path.fault.is_none());
     let is_check = started.intent == Intent::Check;
 
     let mut findings = Vec::from_iter(stall::finding(&members));
     // A member that rejects quorate's certificate is not asked for a hash.
-    let has_old_ca = super::findings::any_member_reports(state, Marker::OldCa);
+    let has_old_ca = super::findings::was_refused(state);
     findings.extend(check_data(&members, measurements, is_complete && !has_old_ca));
     findings.extend(check_space(&members, measurements));
     // Practice machines always boot together.
@@ -169,12 +169,12 @@ pub fn proves_data_equal(state: &RunState, measurements: &Measurements) -> bool 
 }
 
 fn compare_data<'a>(
-    members: &[&MemberSeen],
+    members: &[&MemberAnswer],
     measurements: &'a Measurements,
 ) -> Option<Comparison<'a>> {
     let hashes = measurements.values().filter_map(|measured| measured.peer_hash.as_ref());
     let hashes = hashes.filter(|(name, _)| members.iter().any(|seen| seen.node == *name));
-    let size = members.iter().map(|seen| seen.knows.len()).max()?;
+    let size = members.iter().map(|seen| seen.members.len()).max()?;
     let positions =
         measurements.iter().filter_map(|(name, measured)| Some((name, measured.position?)));
     Some(Comparison::new(hashes.map(|(name, hash)| (name, *hash)), size).with_positions(positions))
@@ -182,7 +182,7 @@ fn compare_data<'a>(
 
 /// Unless the cluster `is_complete`, other findings explain why a hash is missing.
 fn check_data(
-    members: &[&MemberSeen],
+    members: &[&MemberAnswer],
     measurements: &Measurements,
     is_complete: bool,
 ) -> Option<Diagnosis> {
@@ -199,9 +199,9 @@ fn check_data(
         .then(|| found(Key::DATA_NOT_COMPARED, None, values!(nodes = list(&missing))))
 }
 
-fn check_space(members: &[&MemberSeen], measurements: &Measurements) -> Option<Diagnosis> {
-    let quota = |seen: &MemberSeen| measurements.get(&seen.node)?.quota_bytes;
-    let unalarmed = members.iter().filter(|seen| !seen.has_alarm("NOSPACE"));
+fn check_space(members: &[&MemberAnswer], measurements: &Measurements) -> Option<Diagnosis> {
+    let quota = |seen: &MemberAnswer| measurements.get(&seen.node)?.quota_bytes;
+    let unalarmed = members.iter().filter(|seen| !seen.is_full());
     let full = unalarmed.clone().filter(|seen| is_at_quota(seen.db_bytes, quota(seen)));
     let full: Vec<_> = full.map(|seen| &seen.node).collect();
     if !full.is_empty() {
@@ -224,7 +224,7 @@ pub fn unstarted_learner(learner: &KnownMember) -> Diagnosis {
 }
 
 fn check_restart(
-    members: &[&MemberSeen],
+    members: &[&MemberAnswer],
     measurements: &Measurements,
     now_unix: i64,
 ) -> Option<Diagnosis> {
@@ -233,7 +233,7 @@ fn check_restart(
     let first = starts.iter().min()?;
     let last = starts.iter().max()?;
     let ago_ms = now_unix * 1000 - first;
-    let is_restart = members.len() > 1 && members.iter().all(|seen| seen.term > FIRST_TERM);
+    let is_restart = members.len() > 1 && members.iter().all(|seen| seen.term > Some(FIRST_TERM));
     if !is_restart || last - first > SAME_START_MS || ago_ms >= RECENT_MS {
         return None;
     }

@@ -4,14 +4,16 @@ use std::collections::BTreeSet;
 
 use crate::{
     cluster::{ClusterId, MemberId, MemberName},
-    event::observation::MemberSeen,
-    logic::findings::{Diagnosis, Key, found, values},
+    logic::{
+        findings::{Diagnosis, Key, found, values},
+        survey::MemberAnswer,
+    },
 };
 
 /// Checks the member and cluster IDs.
 pub(super) fn check_identity(
     name: &MemberName,
-    status: &MemberSeen,
+    status: &MemberAnswer,
     id: MemberId,
     cluster: ClusterId,
 ) -> Option<Diagnosis> {
@@ -29,10 +31,10 @@ pub(super) fn check_identity(
 /// Checks that the member lists every planned member. Extra ones may have been added since.
 pub(super) fn check_member_list(
     name: &MemberName,
-    status: &MemberSeen,
+    status: &MemberAnswer,
     planned_ids: &BTreeSet<MemberId>,
 ) -> Option<Diagnosis> {
-    let known: BTreeSet<_> = status.knows.iter().map(|k| k.id).collect();
+    let known: BTreeSet<_> = status.members.iter().map(|k| k.id).collect();
     let missing = planned_ids.difference(&known).count();
     (missing > 0).then(|| {
         found(Key::OTHER_MEMBERS, Some(name), values!(missing = missing, total = planned_ids.len()))

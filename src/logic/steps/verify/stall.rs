@@ -4,13 +4,11 @@
 //! the alarms does, without changing any data: it is logged, synced, committed and applied like a
 //! write. `etcdctl endpoint health` makes the same request.
 
-use strum::VariantArray;
-
 use crate::{
-    event::{observation::MemberSeen, words::list},
+    event::words::list,
     logic::{
         findings::{Diagnosis, Key, found, values},
-        survey::marker::Marker,
+        survey::{MemberAnswer, member_answer::Stall},
     },
 };
 
@@ -22,6 +20,14 @@ pub struct Position {
 }
 
 impl Position {
+    /// Before etcd 3.4, the last entry stands for the last applied one.
+    pub fn of(answer: &MemberAnswer) -> Option<Self> {
+        Some(Self {
+            index: answer.applied_index.or(answer.raft_index)?,
+            revision: answer.revision?,
+        })
+    }
+
     /// Whether this member has revisions that `other` cannot reach by applying the entries between
     /// them. Members are asked at different times, but an entry adds at most one revision.
     pub fn is_ahead_of(self, other: Self) -> bool {
@@ -29,56 +35,35 @@ impl Position {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
-pub enum Stall {
-    /// The member started with an empty log over an old database. etcd skips every entry up to the
-    /// index that the database has recorded, and answers none of them.
-    LogBehindDatabase,
-    Unexplained,
-}
+/// Finds the cause of two requests that timed out, from the member's position before each.
+pub fn explain(first: Option<Position>, second: Option<Position>) -> Stall {
+    let (Some(first), Some(second)) = (first, second) else { return Stall::Unexplained };
 
-impl Stall {
-    /// Finds the cause of two requests that timed out, from the member's position before each.
-    pub fn explain(first: Option<Position>, second: Option<Position>) -> Self {
-        let (Some(first), Some(second)) = (first, second) else { return Self::Unexplained };
-
-        // Each revision takes an entry, so a log that is shorter did not produce this database.
-        let has_skipped = second.index > first.index
-            && second.revision == first.revision
-            && second.revision > second.index;
-        if has_skipped { Self::LogBehindDatabase } else { Self::Unexplained }
-    }
-
-    pub fn marker(self) -> Marker {
-        match self {
-            Self::LogBehindDatabase => Marker::LogBehindDatabase,
-            Self::Unexplained => Marker::WritesTimeOut,
-        }
-    }
-
-    pub fn of(member: &MemberSeen) -> Option<Self> {
-        Self::VARIANTS.iter().copied().find(|stall| stall.marker().is_on(member))
-    }
+    // Each revision takes an entry, so a log that is shorter did not produce this database.
+    let has_skipped = second.index > first.index
+        && second.revision == first.revision
+        && second.revision > second.index;
+    if has_skipped { Stall::LogBehindDatabase } else { Stall::Unexplained }
 }
 
 /// The finding for the members that are stalled, among all `members` that have answered.
-pub fn finding(members: &[&MemberSeen]) -> Option<Diagnosis> {
-    let stalled: Vec<_> = members.iter().filter(|seen| Stall::of(seen).is_some()).collect();
+pub fn finding(members: &[&MemberAnswer]) -> Option<Diagnosis> {
+    let stalled: Vec<_> = members.iter().filter(|seen| seen.stall.is_some()).collect();
     let names: Vec<_> = stalled.iter().map(|seen| &seen.node).collect();
-    let is_behind = stalled.iter().any(|seen| Stall::of(seen) == Some(Stall::LogBehindDatabase));
+    let is_behind = stalled.iter().any(|seen| seen.stall == Some(Stall::LogBehindDatabase));
     let key = if is_behind { Key::LOG_BEHIND_DATABASE } else { Key::WRITES_TIME_OUT };
     (!names.is_empty()).then(|| found(key, None, values!(nodes = list(&names))))
 }
 
 /// Whether blocked peer connections would explain why `member` fails a read or a write.
-pub fn may_be_cut_off(member: &MemberSeen) -> bool {
-    (!member.reads && !member.is_learner()) || Stall::of(member) == Some(Stall::Unexplained)
+pub fn may_be_cut_off(member: &MemberAnswer) -> bool {
+    (!member.serves_reads && !member.is_learner()) || member.stall == Some(Stall::Unexplained)
 }
 
 /// Whether no member that serves reads completes a write.
-pub fn blocks_all_writes<'a>(members: impl Iterator<Item = &'a MemberSeen>) -> bool {
-    let mut serving = members.filter(|seen| seen.reads).peekable();
-    serving.peek().is_some() && serving.all(|seen| Stall::of(seen).is_some())
+pub fn blocks_all_writes<'a>(members: impl Iterator<Item = &'a MemberAnswer>) -> bool {
+    let mut serving = members.filter(|seen| seen.serves_reads).peekable();
+    serving.peek().is_some() && serving.all(|seen| seen.stall.is_some())
 }
 
 #[cfg(test)]
@@ -95,8 +80,8 @@ mod tests {
             ((8, 320), (11, 321), Stall::Unexplained),
             ((400, 320), (403, 320), Stall::Unexplained),
         ] {
-            assert_eq!(Stall::explain(at(first), at(second)), expected, "{first:?} {second:?}");
+            assert_eq!(explain(at(first), at(second)), expected, "{first:?} {second:?}");
         }
-        assert_eq!(Stall::explain(None, at((11, 320))), Stall::Unexplained);
+        assert_eq!(explain(None, at((11, 320))), Stall::Unexplained);
     }
 }

@@ -7,12 +7,13 @@ use crate::{
     cluster::{Address, ClusterId, EtcdVersion, MemberId},
     event::{
         Intent, MemberPlan, Observation, RunEvent, RunStarted, RunState, Severity, Step,
-        observation::{MemberSeen, PathSeen},
+        observation::PathSeen,
     },
     logic::{
         findings::Diagnosis,
+        plan::Access,
         survey::{
-            marker::Marker,
+            MemberAnswer,
             response::{self, AlarmResponse, RangeResponse, StatusResponse},
         },
     },
@@ -22,15 +23,15 @@ fn json<T: serde::de::DeserializeOwned>(text: &str) -> T {
     serde_json::from_str(text).unwrap()
 }
 
-fn member(node: &str, status: &str, members: &str) -> Option<MemberSeen> {
-    json::<StatusResponse>(status).observation(&node.parse().unwrap(), json(members))
+fn member(node: &str, status: &str, members: &str) -> Option<MemberAnswer> {
+    json::<StatusResponse>(status).answer(&node.parse().unwrap(), json(members))
 }
 
-fn parse_member(node: &str, status: &str, members: &str) -> MemberSeen {
+fn parse_member(node: &str, status: &str, members: &str) -> MemberAnswer {
     member(node, status, members).unwrap()
 }
 
-fn sample_33() -> MemberSeen {
+fn sample_33() -> MemberAnswer {
     let (status, members) = (
         include_str!("../../survey/samples/status-3.3.json"),
         include_str!("../../survey/samples/members-3.3.json"),
@@ -57,10 +58,10 @@ fn parses_member_status_in_each_version() {
     ] {
         assert_eq!(seen.cluster, ClusterId(10_085_171_802_885_242_649));
         assert_eq!(seen.id, MemberId(17_449_035_675_666_204_720));
-        assert_eq!((seen.version, seen.term, seen.db_bytes), (version, term, 20_480));
+        assert_eq!((seen.version, seen.term, seen.db_bytes), (version, Some(term), 20_480));
         assert_eq!(seen.leader, Some(MemberId(leader)));
-        assert_eq!((seen.knows.len(), seen.errors.len()), (5, 0));
-        let first = seen.knows.first().unwrap();
+        assert_eq!((seen.members.len(), seen.errors.len()), (5, 0));
+        let first = seen.members.first().unwrap();
         assert_eq!(first.id, MemberId(87_786_378_260_540_753));
         assert_eq!((first.name.as_str(), first.learner), ("icc-etcd-2", false));
         assert_eq!(first.peer_urls, ["https://198.19.40.33:2380"]);
@@ -72,9 +73,9 @@ fn omitted_fields_default_to_zero() {
     let status = r#"{"header":{"cluster_id":"1"},"version":"3.4.23","errors":["NOSPACE"]}"#;
     let members = r#"{"members":[{"peerURLs":["https://a:2380"],"isLearner":true}]}"#;
     let seen = parse_member("n", status, members);
-    assert_eq!((seen.leader, seen.term, seen.db_bytes, seen.id), (None, 0, 0, MemberId(0)));
+    assert_eq!((seen.leader, seen.term, seen.db_bytes, seen.id), (None, Some(0), 0, MemberId(0)));
     assert_eq!(seen.errors, ["NOSPACE"]);
-    let known = seen.knows.first().unwrap();
+    let known = seen.members.first().unwrap();
     assert!(known.learner && known.name.is_empty() && known.client_urls.is_empty());
     let refusal = r#"{"error":"etcdserver: request timed out","code":14}"#;
     assert_eq!(member("n", refusal, members), None);
@@ -123,10 +124,10 @@ fn parses_the_backend_quota() {
 }
 
 /// Builds the run state from the five sample members, applying `change` to each response.
-fn state(change: impl Fn(usize, &mut MemberSeen)) -> RunState {
+fn state(change: impl Fn(usize, &mut MemberAnswer)) -> RunState {
     let sample = sample_33();
     let mut plans = Vec::new();
-    for known in &sample.knows {
+    for known in &sample.members {
         let address: Address = known.peer_urls[0]
             .trim_start_matches("https://")
             .trim_end_matches(":2380")
@@ -152,10 +153,14 @@ fn state(change: impl Fn(usize, &mut MemberSeen)) -> RunState {
     state.apply(0, &RunEvent::RunStarted(started));
 
     for (index, plan) in plans.iter().enumerate() {
-        let mut seen =
-            MemberSeen { node: plan.name.clone(), id: plan.id, reads: true, ..sample.clone() };
+        let mut seen = MemberAnswer {
+            node: plan.name.clone(),
+            id: plan.id,
+            serves_reads: true,
+            ..sample.clone()
+        };
         change(index, &mut seen);
-        if seen.term > 0 {
+        if seen.term.is_some() {
             state.apply(1, &RunEvent::Seen { what: Observation::Member(seen) });
         }
     }
@@ -169,16 +174,16 @@ fn consistent_members_have_no_findings() {
 
 #[test]
 fn one_member_that_differs_is_found() {
-    type Fault = (&'static [&'static str], fn(&mut MemberSeen));
+    type Fault = (&'static [&'static str], fn(&mut MemberAnswer));
     let faults: &[Fault] = &[
         // The fixture treats term 0 as no response.
-        (&["no-answer"], |m| m.term = 0),
+        (&["no-answer"], |m| m.term = None),
         (&["other-cluster"], |m| m.cluster = ClusterId(1)),
         (&["other-member"], |m| m.id = MemberId(1)),
-        (&["other-members"], |m| m.knows.truncate(4)),
-        (&["other-members"], |m| m.knows[0].id = MemberId(1)),
-        (&["no-read"], |m| m.reads = false),
-        (&["alarm"], |m| m.errors.push("NOSPACE".to_owned())),
+        (&["other-members"], |m| m.members.truncate(4)),
+        (&["other-members"], |m| m.members[0].id = MemberId(1)),
+        (&["no-read"], |m| m.serves_reads = false),
+        (&["alarm"], |m| m.add_error("NOSPACE".to_owned())),
         (&["no-leader"], |m| m.leader = None),
         (&["no-leader"], |m| m.leader = Some(MemberId(1))),
     ];
@@ -267,9 +272,9 @@ fn an_alarm_is_reported_once_for_the_member_that_raised_it() {
     assert_eq!(Query::Alarms.request(EtcdVersion::new(3, 3, 25)).0, "/v3beta/maintenance/alarm");
     let alarmed = state(|index, seen| {
         let id = state(|_, _| ()).nodes[3].plan.id;
-        seen.errors = vec![format!("memberID:{} alarm:NOSPACE ", id.0)];
+        seen.add_error(format!("memberID:{} alarm:NOSPACE ", id.0));
         if index == 0 {
-            seen.errors.push("etcdserver: no leader".to_owned());
+            seen.add_error("etcdserver: no leader".to_owned());
         }
     });
     let found = findings_of(&alarmed);
@@ -279,23 +284,23 @@ fn an_alarm_is_reported_once_for_the_member_that_raised_it() {
 
 #[test]
 fn authentication_is_only_a_warning_but_prevents_drills() {
-    let with_users = state(|_, seen| Marker::AuthEnabled.add_to(seen));
+    let with_users = state(|_, seen| seen.access = Access::Denied);
     assert!(may_drill(&with_users).is_err());
     let found = findings_of(&with_users);
     let found: Vec<_> = found.iter().map(|f| (f.id(), f.severity())).collect();
     assert_eq!(found, [("etcd-users", Severity::Look)]);
-    let without_gateway = state(|_, seen| Marker::NoGateway.add_to(seen));
+    let without_gateway = state(|_, seen| seen.lacks_gateway = true);
     assert_eq!(findings_of(&without_gateway), []);
     assert!(may_drill(&without_gateway).is_err() && may_drill(&state(|_, _| ())).is_ok());
 }
 
 #[test]
 fn a_learner_needs_no_quorum_to_be_up() {
-    let learner = |index, seen: &mut MemberSeen| {
+    let learner = |index, seen: &mut MemberAnswer| {
         if index == 1 {
-            seen.reads = false;
+            seen.serves_reads = false;
             let id = seen.id;
-            seen.knows.iter_mut().filter(|entry| entry.id == id).for_each(|k| k.learner = true);
+            seen.members.iter_mut().filter(|entry| entry.id == id).for_each(|k| k.learner = true);
         }
     };
     assert_eq!(findings_of(&state(learner)), []);
@@ -381,7 +386,7 @@ fn paths_with_a_common_fault_are_grouped() {
 fn a_member_that_is_cut_off_is_one_problem() {
     let state = state(|index, seen| {
         if index == 4 {
-            (seen.reads, seen.leader) = (false, None);
+            (seen.serves_reads, seen.leader) = (false, None);
         }
     });
     let alone = state.nodes[4].plan.clone();

@@ -4,14 +4,14 @@ use std::{io, path::Path, time::Duration};
 
 use super::{Coordinator, change_report, debug_log::Outcome};
 use crate::{
-    event::{Ended, Intent, Observation, RunEvent, observation::MemberSeen},
+    event::{Ended, Intent, Observation, RunEvent},
     logic::{
         findings::{Diagnosis, Key, found, values},
         plan::{Change, ChangeKind, Decision, Reason, Reconciler, Scope},
         reconcile::{self, Advice, Approval, KnownCluster},
         record::{Detail, Entry, change::clauses, guidance::PausedChange},
         script::quote,
-        survey::records::FileVersion,
+        survey::{MemberAnswer, records::FileVersion},
         training::manual,
     },
     runtime::engine::{
@@ -355,8 +355,8 @@ impl Coordinator {
     pub(super) fn update_lock(&mut self, event: &RunEvent) {
         match (event, self.config.intent, &self.overview) {
             (RunEvent::Seen { what: Observation::Member(seen) }, Intent::Up, Some(overview))
-                if seen.reads
-                    && !seen.knows.is_empty()
+                if seen.serves_reads
+                    && !seen.members.is_empty()
                     && overview.assessment.observed.restore.is_none()
                     && !overview.assessment.ignores_older_file() =>
             {
@@ -421,12 +421,12 @@ fn lock_not_removed(path: &Path, error: &io::Error) -> Diagnosis {
 }
 
 /// The new contents of `cluster.lock`: the cluster as a verified member reports it.
-fn known_cluster(seen: &MemberSeen, overview: &Overview, config: &RunConfig) -> KnownCluster {
+fn known_cluster(seen: &MemberAnswer, overview: &Overview, config: &RunConfig) -> KnownCluster {
     let Overview { assessment, surveys, .. } = overview;
     let previous = assessment.known.as_ref();
     KnownCluster {
         cluster: seen.cluster,
-        members: seen.knows.clone(),
+        members: seen.members.clone(),
         index: previous.and_then(|lock| lock.index),
         client_listeners: previous.map_or_default(|lock| lock.client_listeners.clone()),
         has_pending_changes: previous.is_some_and(|lock| lock.has_pending_changes),

@@ -16,20 +16,18 @@ use crate::{
         EtcdVersion, Member, MemberName,
         releases::{self, Feature},
     },
-    event::observation::{KnownMember, MemberSeen},
+    event::observation::KnownMember,
     logic::{
         plan::Access,
-        status::Readings,
         steps::verify::{
             self, Query,
-            stall::{Position, Stall},
+            stall::{self, Position},
             strain::OverloadMetrics,
         },
         survey::{
-            Facts,
+            Facts, MemberAnswer,
             endpoint::{Endpoint, Port},
-            facts::RunningEtcd,
-            marker::Marker,
+            member_answer::Stall,
             process::{self, Process},
             response::{
                 AlarmResponse, DataHash, HashKvResponse, ListedMember, MemberListResponse,
@@ -59,34 +57,17 @@ pub(crate) fn query_member(
     member: &Member,
     version: EtcdVersion,
     vault: &Vault,
-) -> Result<RunningEtcd, RequestError> {
+) -> Result<MemberAnswer, RequestError> {
     let identity = identity_for(vault, &member.name)?;
-    let details = with_certificate_fallback(identity, |identity| {
+    let reply = with_certificate_fallback(identity, |identity| {
         EtcdClient { host, member, version: Some(version), identity }.query(Extras::default())
     })?;
-
-    let access = if details.is_read_denied() {
-        Access::Denied
-    } else if host.has_etcd_login() {
-        Access::Password
-    } else if details.auth_enabled {
-        Access::Granted
-    } else {
-        Access::Open
-    };
-    Ok(RunningEtcd::new(&details.observation, &details.status, access))
+    Ok(reply.answer)
 }
 
 pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<TlsIdentity, RequestError> {
     TlsIdentity::for_member(vault, name)
         .map_err(|reason| RequestError::LocalCertificate(reason.to_string()))
-}
-
-/// A member's answer to [`query_as_client`].
-pub(crate) struct PolledMember {
-    pub(crate) seen: MemberSeen,
-    pub(crate) readings: Readings,
-    pub(crate) metrics: Metrics,
 }
 
 /// Queries a member. Without the `version` from an earlier answer, asks for it first, and also
@@ -100,18 +81,14 @@ pub(crate) fn query_as_client(
     identity: TlsIdentity,
     version: Option<EtcdVersion>,
     write_path: bool,
-) -> Result<PolledMember, RequestError> {
+) -> Result<Reply, RequestError> {
     let has_client_ca = identity.has_client();
     with_certificate_fallback(identity, |identity| {
         let mut client = EtcdClient { host, member, version, identity };
         match client.query(Extras { metrics: version.is_none(), write_path }) {
-            Ok(MemberDetails { mut observation, status, read_us, metrics, .. }) => {
-                if has_client_ca && !identity.has_client() {
-                    Marker::OldCa.add_to(&mut observation);
-                }
-                let revision = Some(status.header.revision).filter(|revision| *revision != 0);
-                let readings = Readings { revision, read_us };
-                Ok(PolledMember { seen: observation, readings, metrics })
+            Ok(mut reply) => {
+                reply.answer.has_other_ca |= has_client_ca && !identity.has_client();
+                Ok(reply)
             }
             // The member has gone since its last answer, so asking again would only take time.
             Err(error @ (RequestError::TimedOut | RequestError::NotListening(_)))
@@ -120,14 +97,7 @@ pub(crate) fn query_as_client(
                 Err(error)
             }
             Err(error) if client.version.is_none() => Err(error),
-            Err(error) => {
-                let seen = client.query_learner().ok_or(error)?;
-                Ok(PolledMember {
-                    seen,
-                    readings: Readings::default(),
-                    metrics: Metrics::default(),
-                })
-            }
+            Err(error) => client.query_learner().map(Reply::from).ok_or(error),
         }
     })
 }
@@ -140,8 +110,8 @@ pub(crate) fn query_with_node_files(
     host: &mut dyn Host,
     member: &Member,
     identity: &TlsIdentity,
-) -> Result<MemberSeen, RequestError> {
-    Ok(EtcdClient { host, member, version: None, identity }.query_with_old_ca()?.observation)
+) -> Result<MemberAnswer, RequestError> {
+    EtcdClient { host, member, version: None, identity }.query_with_old_ca()
 }
 
 /// Tries the client certificate, then the member certificate, because the member may not trust a
@@ -234,28 +204,14 @@ pub(crate) struct Metrics {
     pub(crate) strain: OverloadMetrics,
 }
 
-/// A member's self-reported state.
-pub(crate) struct MemberDetails {
-    pub(crate) observation: MemberSeen,
-    status: StatusResponse,
-    /// How long the linearizable read took, if it went through the gateway.
-    read_us: Option<u64>,
-    /// Authentication is on, as inferred from the gateway's error message.
-    auth_enabled: bool,
+pub(crate) struct Reply {
+    pub(crate) answer: MemberAnswer,
     pub(crate) metrics: Metrics,
-    /// The member serves reads, but has not answered a request that takes the path of a write.
-    write_path_timed_out: bool,
 }
 
-impl MemberDetails {
-    pub(crate) fn position(&self) -> Option<Position> {
-        let StatusResponse { raft_applied_index, raft_index, header, .. } = &self.status;
-        let index = [*raft_applied_index, *raft_index].into_iter().find(|index| *index != 0)?;
-        (header.revision != 0).then_some(Position { index, revision: header.revision })
-    }
-
-    fn is_read_denied(&self) -> bool {
-        Marker::AuthEnabled.is_on(&self.observation)
+impl From<MemberAnswer> for Reply {
+    fn from(answer: MemberAnswer) -> Self {
+        Self { answer, metrics: Metrics::default() }
     }
 }
 
@@ -278,25 +234,26 @@ impl EtcdClient<'_> {
     }
 
     /// Queries the member's status, member list and alarms.
-    pub(crate) fn query(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {
-        let first = self.query_with_login(extras)?;
-        if !first.write_path_timed_out {
-            return Ok(first);
-        }
+    pub(crate) fn query(&mut self, extras: Extras) -> Result<Reply, RequestError> {
+        let mut reply = self.query_with_login(extras)?;
         // A change of leader can drop one request.
-        let mut second = self.query_with_login(extras)?;
-        if second.write_path_timed_out {
-            let stall = Stall::explain(first.position(), second.position());
-            stall.marker().add_to(&mut second.observation);
+        if reply.answer.stall.is_some() {
+            let first = Position::of(&reply.answer);
+            reply = self.query_with_login(extras)?;
+            let second = Position::of(&reply.answer);
+            reply.answer.stall = reply.answer.stall.map(|_| stall::explain(first, second));
         }
-        Ok(second)
+        if self.host.has_etcd_login() && !reply.answer.is_denied() {
+            reply.answer.access = Access::Password;
+        }
+        Ok(reply)
     }
 
-    fn query_with_login(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {
+    fn query_with_login(&mut self, extras: Extras) -> Result<Reply, RequestError> {
         loop {
             let result = self.query_once(extras);
             let denial = match &result {
-                Ok(details) => details.is_read_denied().then_some(Denial::Minor),
+                Ok(reply) => reply.answer.is_denied().then_some(Denial::Minor),
                 Err(error) => error.denial(),
             };
             let Some(denial) = denial else { return result };
@@ -310,49 +267,57 @@ impl EtcdClient<'_> {
     }
 
     /// Only `etcdctl` gets the user and password.
-    fn query_once(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {
+    fn query_once(&mut self, extras: Extras) -> Result<Reply, RequestError> {
         match self.query_gateway(extras) {
             // Even without its gateway, etcd serves `/version`.
             Err(error) if self.version.is_none() && error != RequestError::NoCa => Err(error),
-            Ok(details) if details.is_read_denied() && self.host.has_etcd_login() => {
-                self.query_without_gateway(extras)
+            Ok(reply) if reply.answer.is_denied() && self.host.has_etcd_login() => {
+                self.query_without_gateway(extras, Access::Password)
             }
             // The certificate on the node may have more rights, but asking there needs a login.
-            Ok(details) if details.is_read_denied() => {
-                Ok(match self.query_without_gateway(extras) {
-                    Ok(on_node) => MemberDetails { auth_enabled: true, ..on_node },
-                    Err(_) => details,
-                })
+            Ok(reply) if reply.answer.is_denied() => {
+                Ok(self.query_without_gateway(extras, Access::Granted).unwrap_or(reply))
             }
             Err(error) if error.is_gateway_unavailable() || error.is_permission_denied() => {
-                let auth_enabled = error.is_permission_denied() || error.refuses_common_name();
-                Ok(MemberDetails { auth_enabled, ..self.query_without_gateway(extras)? })
+                let has_authentication =
+                    error.is_permission_denied() || error.refuses_common_name();
+                let access = if has_authentication { Access::Granted } else { Access::Open };
+                self.query_without_gateway(extras, access)
             }
-            Err(error) if self.needs_old_certificate(&error) => self.query_with_old_ca(),
+            Err(error) if self.needs_old_certificate(&error) => {
+                self.query_with_old_ca().map(Reply::from)
+            }
             other => other,
         }
     }
 
-    fn query_with_old_ca(&mut self) -> Result<MemberDetails, RequestError> {
-        let mut details = self.query_etcdctl()?;
-        Marker::OldCa.add_to(&mut details.observation);
-        Ok(details)
+    fn query_with_old_ca(&mut self) -> Result<MemberAnswer, RequestError> {
+        Ok(MemberAnswer { has_other_ca: true, ..self.query_etcdctl()? })
     }
 
-    fn query_without_gateway(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {
-        let mut details = self.query_etcdctl()?;
-        Marker::NoGateway.add_to(&mut details.observation);
-        if extras.write_path && details.observation.reads {
-            let mut answers = self.etcdctl(&[&Query::Alarms])?.into_iter();
-            details.write_path_timed_out = answers.any(|answer| has_timed_out(&answer));
+    /// The member's `access` is as given, unless it denies the read.
+    fn query_without_gateway(
+        &mut self,
+        extras: Extras,
+        access: Access,
+    ) -> Result<Reply, RequestError> {
+        let mut answer = MemberAnswer { lacks_gateway: true, ..self.query_etcdctl()? };
+        answer.access = answer.access.max(access);
+        if extras.write_path
+            && answer.serves_reads
+            && self.etcdctl(&[&Query::Alarms])?.iter().any(has_timed_out)
+        {
+            answer.stall = Some(Stall::Unexplained);
         }
+
+        let mut reply = Reply::from(answer);
         if extras.metrics
             && let Ok(mut connection) = self.open(Port::Client)
             && connection.pipeline([&get("/metrics")]).is_ok()
         {
-            details.metrics = read_metrics(&mut connection);
+            reply.metrics = read_metrics(&mut connection);
         }
-        Ok(details)
+        Ok(reply)
     }
 
     /// Whether the member accepts only the certificate on its node, because the local one is from a new CA.
@@ -362,12 +327,12 @@ impl EtcdClient<'_> {
     }
 
     /// A learner has the member list only on its peer port, which refuses a client's address.
-    fn query_learner(&mut self) -> Option<MemberSeen> {
+    fn query_learner(&mut self) -> Option<MemberAnswer> {
         let started_at = Instant::now();
         let request = self.request(&Query::Status);
         let status: StatusResponse = self.open(Port::Client).ok()?.call(&request).ok()?;
-        let seen = status.observation(&self.member.name, status.list_of_learner()?)?;
-        Some(MemberSeen { took_us: elapsed_micros(started_at), ..seen })
+        let seen = status.answer(&self.member.name, status.list_of_learner()?)?;
+        Some(MemberAnswer { took_us: elapsed_micros(started_at), revision: None, ..seen })
     }
 
     /// Sends one request, through `etcdctl` if the gateway is unavailable.
@@ -389,7 +354,7 @@ impl EtcdClient<'_> {
     }
 
     /// Pipelines the requests on one connection, and reconnects only if the read times out.
-    fn query_gateway(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {
+    fn query_gateway(&mut self, extras: Extras) -> Result<Reply, RequestError> {
         let mut started_at = Instant::now();
         let member = self.member;
         let mut connection = self.identity.open(self.host, member, Port::Client, TIMEOUT)?;
@@ -444,16 +409,10 @@ impl EtcdClient<'_> {
             Err(error) if error.mentions("learner") => self.list_on_peer_port()?,
             list => list?,
         };
-        let seen = observe_member(member, &status, list, read.as_ref())?;
-        let errors = seen.errors.iter().cloned().chain(alarms.status_errors()).collect();
-        Ok(MemberDetails {
-            observation: MemberSeen { took_us, errors, ..seen },
-            status,
-            read_us,
-            auth_enabled: false,
-            metrics,
-            write_path_timed_out,
-        })
+        let mut answer = observe_member(member, &status, list, read.as_ref())?;
+        alarms.status_errors().for_each(|error| answer.add_error(error));
+        let stall = write_path_timed_out.then_some(Stall::Unexplained);
+        Ok(Reply { answer: MemberAnswer { took_us, read_us, stall, ..answer }, metrics })
     }
 
     fn list_on_peer_port(&mut self) -> Result<MemberListResponse, RequestError> {
@@ -461,7 +420,7 @@ impl EtcdClient<'_> {
         Ok(MemberListResponse { members: Some(members) })
     }
 
-    fn query_etcdctl(&mut self) -> Result<MemberDetails, RequestError> {
+    fn query_etcdctl(&mut self) -> Result<MemberAnswer, RequestError> {
         let started_at = Instant::now();
         let member = self.member;
         let status: StatusResponse =
@@ -482,15 +441,7 @@ impl EtcdClient<'_> {
             observe_member(member, &status, list?, Some(&read))?
         };
 
-        let seen = MemberSeen { took_us: elapsed_micros(started_at), ..seen };
-        Ok(MemberDetails {
-            observation: seen,
-            status,
-            read_us: None,
-            auth_enabled: false,
-            metrics: Metrics::default(),
-            write_path_timed_out: false,
-        })
+        Ok(MemberAnswer { took_us: elapsed_micros(started_at), ..seen })
     }
 
     /// Runs `etcdctl` on the node, with the certificates installed there.
@@ -547,14 +498,14 @@ fn observe_member(
     status: &StatusResponse,
     list: MemberListResponse,
     read: Option<&Result<IgnoredAny, RequestError>>,
-) -> Result<MemberSeen, RequestError> {
+) -> Result<MemberAnswer, RequestError> {
     let mut seen = status
-        .observation(&member.name, list)
+        .answer(&member.name, list)
         .ok_or_else(|| RequestError::Unusable("its answer is not one of etcd's".to_owned()))?;
     let refused = matches!(read, Some(Err(error)) if error.is_permission_denied());
-    seen.reads = refused || matches!(read, Some(Ok(_)));
+    seen.serves_reads = refused || matches!(read, Some(Ok(_)));
     if refused {
-        Marker::AuthEnabled.add_to(&mut seen);
+        seen.access = Access::Denied;
     }
     Ok(seen)
 }

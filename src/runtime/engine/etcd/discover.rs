@@ -10,8 +10,7 @@ use crate::{
     logic::{
         plan::Access,
         survey::{
-            Answer, Facts,
-            facts::RunningEtcd,
+            Answer, Facts, MemberAnswer,
             inspect::PEER_CA,
             local_etcd::{self, LOCAL_LABEL},
             process::Process,
@@ -40,7 +39,7 @@ pub(crate) fn running_etcd(
     member: &Member,
     facts: &Facts,
     vault: Option<&Vault>,
-) -> Result<Answer<RunningEtcd>, HostError> {
+) -> Result<Answer<MemberAnswer>, HostError> {
     // etcd serves no clients until it first reaches a quorum.
     let process = match &facts.process {
         Some(process) if facts.may_be_ready() => process,
@@ -61,7 +60,9 @@ pub(crate) fn running_etcd(
     };
 
     let running = query_on_node(host, facts, process)?.ok();
-    Ok(Answer::or_unknown(running.map(|running| RunningEtcd { tls_error, ..running })))
+    let (node, has_other_ca) = (member.name.clone(), tls_error.is_some());
+    let running = running.map(|running| MemberAnswer { node, has_other_ca, tls_error, ..running });
+    Ok(Answer::or_unknown(running))
 }
 
 /// Queries the member. If it has another CA than this computer, trusts that one too, and tries again.
@@ -70,7 +71,7 @@ fn query_with_either_ca(
     member: &Member,
     facts: &Facts,
     vault: &Vault,
-) -> Result<RunningEtcd, RequestError> {
+) -> Result<MemberAnswer, RequestError> {
     let version = facts.installed.unwrap_or(releases::ASSUMED);
     let result = query_member(host, member, version, vault);
 
@@ -89,7 +90,7 @@ pub(crate) fn query_on_node(
     host: &mut dyn Host,
     facts: &Facts,
     process: &Process,
-) -> Result<Result<RunningEtcd, EtcdctlError>, HostError> {
+) -> Result<Result<MemberAnswer, EtcdctlError>, HostError> {
     loop {
         let output = run_one(host, &local_etcd::query_local(facts))?;
         let mut running = local_etcd::parse(&output, LOCAL_LABEL);
@@ -97,7 +98,7 @@ pub(crate) fn query_on_node(
 
         let denial = match &running {
             Some(running) if needs_password(running, process) => Some(Denial::Blocking),
-            Some(running) if running.access == Access::Denied && !running.members.is_empty() => {
+            Some(running) if running.is_denied() && !running.members.is_empty() => {
                 Some(Denial::Minor)
             }
             _ => denial(error),
@@ -121,6 +122,6 @@ pub(crate) fn query_on_node(
 }
 
 /// Without `client-cert-auth`, etcd takes no user from a certificate, and denies even a health check.
-fn needs_password(running: &RunningEtcd, process: &Process) -> bool {
-    running.access == Access::Denied && !process.is_on("ETCD_CLIENT_CERT_AUTH")
+fn needs_password(running: &MemberAnswer, process: &Process) -> bool {
+    running.is_denied() && !process.is_on("ETCD_CLIENT_CERT_AUTH")
 }

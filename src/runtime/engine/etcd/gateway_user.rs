@@ -25,7 +25,7 @@ pub(crate) fn find(
     files: &NodeFiles,
     facts: &Facts,
 ) -> Result<Answer<Vec<GatewayUser>>, HostError> {
-    let running = facts.running().filter(|etcd| etcd.quorum);
+    let running = facts.running().filter(|etcd| etcd.has_quorum());
     let process = facts.process.as_ref().filter(|process| process.is_on("ETCD_CLIENT_CERT_AUTH"));
     let Some((running, script)) = running.zip(process.and_then(certificates_script)) else {
         return Ok(Answer::NotAsked);

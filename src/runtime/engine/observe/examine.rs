@@ -243,7 +243,7 @@ impl Examination<'_> {
 
     /// Adds the hash of a serving member's data to its facts.
     pub(crate) fn hash_data(&self, host: &mut dyn Host, facts: &mut Facts, revision: u64) {
-        let serves = facts.running().is_some_and(|etcd| etcd.quorum);
+        let serves = facts.has_quorum();
         let vault = if serves { self.vault } else { None };
         let identity = vault.and_then(|vault| client::identity_for(vault, &self.member.name).ok());
         let timeout = inspect::read_timeout(facts);

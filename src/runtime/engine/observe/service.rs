@@ -37,7 +37,7 @@ pub(crate) fn read(host: &mut dyn Host, facts: &mut Facts) -> Result<(), HostErr
     };
     if let Some(service) = main.found_mut() {
         read_database(host, facts, service);
-        if !facts.running().is_some_and(|etcd| etcd.quorum) {
+        if !facts.has_quorum() {
             service.evidence = Some(run_one(host, &evidence::service_script(service))?);
         }
         facts.queries.silent_peers = silent_peers(host, facts, service)?;
@@ -85,7 +85,7 @@ fn parse(output: &str) -> Answer<Service> {
 }
 
 fn read_database(host: &mut dyn Host, facts: &Facts, service: &mut Service) {
-    if service.data.is_some() && !facts.running().is_some_and(|etcd| etcd.quorum) {
+    if service.data.is_some() && !facts.has_quorum() {
         service.stored_members = database::members(host, Path::new(&service.data_dir));
     }
     if service.data.is_some() && facts.process.is_none() {

@@ -6,7 +6,7 @@ use super::progress::RunProgress;
 use crate::{
     cluster::MemberName,
     event::Intent,
-    logic::survey::{Facts, inspect::read_timeout},
+    logic::survey::{Facts, MemberAnswer, inspect::read_timeout},
     runtime::engine::config::RunConfig,
 };
 
@@ -28,7 +28,7 @@ impl RunProgress {
     pub(crate) fn common_revision(&self) -> Option<u64> {
         let cluster = self.existing.as_ref()?.id;
         let running = self.nodes.keys().filter_map(|name| self.facts(name)?.running());
-        let serving = running.filter(|etcd| etcd.quorum && etcd.cluster == cluster);
+        let serving = running.filter(|etcd| etcd.has_quorum() && etcd.cluster == cluster);
         serving.filter_map(|etcd| etcd.revision).min()
     }
 
@@ -57,7 +57,7 @@ impl RunProgress {
 
     pub(crate) fn has_corrupt_alarm(&self) -> bool {
         let mut running = self.nodes.keys().filter_map(|name| self.facts(name)?.running());
-        running.any(|etcd| etcd.is_corrupt)
+        running.any(MemberAnswer::is_corrupt)
     }
 
     /// Whether etcd's corruption check keeps a member down. Only hashes tell whose data is wrong.
@@ -70,6 +70,6 @@ impl RunProgress {
     pub(crate) fn questions_data(&self, config: &RunConfig) -> bool {
         let mut named =
             config.request.consents.move_aside.iter().filter_map(|name| self.facts(name));
-        named.any(|facts| !facts.is_foreign() && facts.running().is_some_and(|etcd| etcd.quorum))
+        named.any(|facts| !facts.is_foreign() && facts.has_quorum())
     }
 }

@@ -290,7 +290,7 @@ impl RunProgress {
     /// quorum, but none responds. Returns whether a survey was scheduled.
     pub fn survey_electing_members(&mut self, config: &RunConfig) -> bool {
         // Members outside the file are asked last, so they alone may have seen the election end.
-        let serves = |node: &SurveyedNode| node.facts.running().is_some_and(|etcd| etcd.quorum);
+        let serves = |node: &SurveyedNode| node.facts.has_quorum();
         let none_serves = !self.nodes.values().filter_map(|p| p.surveyed.as_ref()).any(serves);
         let lacks_quorum = self
             .existing

@@ -5,13 +5,16 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{Answer, StatusReader, direct::DirectHost, internal_error, tunnels::Effort};
+use super::{StatusReader, direct::DirectHost, internal_error, tunnels::Effort};
 use crate::{
     base::parallel::in_parallel,
     cluster::{Address, Member},
     logic::{
-        status::{MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
-        survey::endpoint::{Endpoint, Port},
+        status::{MemberStatus, NoAnswer, NoAnswerKind, Reach, Status},
+        survey::{
+            MemberAnswer,
+            endpoint::{Endpoint, Port},
+        },
     },
     runtime::{
         engine::etcd::{
@@ -97,7 +100,7 @@ impl StatusReader {
             if polled.reach == Reach::Unreachable
                 && tunnels.is_refused(member)
                 && let Ok((Ok(answer), _)) = self.query_from(peer, member, Effort::BRIEF)
-                && listed.contains(&answer.0.id)
+                && listed.contains(&answer.id)
             {
                 *polled = member_status(member, Ok(answer), Reach::Ssh);
             }
@@ -212,7 +215,7 @@ impl StatusReader {
         node: &Member,
         member: &Member,
         effort: Effort,
-    ) -> Result<(Result<Answer, RequestError>, bool), Option<String>> {
+    ) -> Result<(Result<MemberAnswer, RequestError>, bool), Option<String>> {
         let query = |host: &mut dyn Host| self.query_one(host, member);
         let tunnels = self.tunnels.as_ref().ok_or(None)?;
         let asked = tunnels.ask(node, effort, &query)?;
@@ -234,8 +237,8 @@ impl StatusReader {
     fn or_as_root(
         &self,
         member: &Member,
-        answer: Result<Answer, RequestError>,
-    ) -> Result<Answer, RequestError> {
+        answer: Result<MemberAnswer, RequestError>,
+    ) -> Result<MemberAnswer, RequestError> {
         match answer {
             Err(error @ RequestError::Node(HostError::NoRoot(_))) => {
                 self.query_over_ssh(self.take_node(member).map_err(|_| error)?, member)
@@ -248,12 +251,12 @@ impl StatusReader {
     }
 
     /// `None` unless the member serves: if its peers refuse it too, its CA is the fault.
-    fn query_with_node_files(&self, member: &Member) -> Option<Answer> {
+    fn query_with_node_files(&self, member: &Member) -> Option<MemberAnswer> {
         let identity = identity_for(&self.vault, &member.name).ok()?;
         let mut node = self.take_node(member).ok()?;
         let seen = query_with_node_files(node.host(), member, &identity).ok()?;
         self.nodes.keep(member, node);
-        seen.reads.then(|| (seen, Readings::default()))
+        seen.serves_reads.then_some(MemberAnswer { revision: None, ..seen })
     }
 
     fn detour(&self, member: &Member) -> Option<Detour> {
@@ -286,12 +289,11 @@ fn lacks_root(error: &RequestError) -> bool {
 
 fn member_status(
     member: &Member,
-    answer: Result<Answer, RequestError>,
+    answer: Result<MemberAnswer, RequestError>,
     reach: Reach,
 ) -> MemberStatus {
-    let readings = answer.as_ref().map_or_default(|(_, readings)| *readings);
-    let response = answer.map(|(seen, _)| seen).map_err(NoAnswer::from);
+    let response = answer.map_err(NoAnswer::from);
     let name = member.name.to_string();
     let address = member.address;
-    MemberStatus { name, address, response, quota_bytes: None, cause: None, readings, reach }
+    MemberStatus { name, address, response, quota_bytes: None, cause: None, reach }
 }

@@ -11,18 +11,18 @@ use std::{
 };
 
 use super::{
-    Answer, Constants, StatusReader,
+    Constants, StatusReader,
     tunnels::{Effort, TIMEOUT},
 };
 use crate::{
     cluster::{Cluster, Member, MemberName},
-    event::observation::{KnownMember, MemberSeen},
+    event::observation::KnownMember,
     logic::{
         script::Script,
-        status::{Reach, Readings, Status, monitoring},
+        status::{Reach, Status, monitoring},
         status_checks::node_report::NodeReport,
         steps::verify,
-        survey::endpoint::Port,
+        survey::{MemberAnswer, endpoint::Port},
     },
     runtime::{
         engine::{
@@ -48,7 +48,7 @@ impl StatusReader {
         host: &mut dyn Host,
         reach: Reach,
         member: &Member,
-    ) -> Option<Answer> {
+    ) -> Option<MemberAnswer> {
         let cluster = self.vault.listed_cluster()?;
         let identity = identity_for(&self.vault, &member.name).ok()?;
 
@@ -69,7 +69,7 @@ impl StatusReader {
         let seen = monitoring::observation(&member.name, cluster, &listed, &metrics, &health)?;
         let constants = Constants { version: seen.version, quota_bytes: verify::quota(&metrics) };
         self.constants().insert(member.address, constants);
-        Some((MemberSeen { took_us, ..seen }, Readings::default()))
+        Some(MemberAnswer { took_us, ..seen })
     }
 
     /// Updates the member list from the peer port. That needs no user either, but etcd accepts a

@@ -7,7 +7,7 @@ use crate::{
     cluster::{ClusterId, MemberId, Release},
     logic::{
         steps::ExistingCluster,
-        survey::{Answer, Facts, facts::RunningEtcd},
+        survey::{Answer, Facts, MemberAnswer, response::StatusResponse},
     },
     runtime::engine::scheduler::progress::RunProgress,
 };
@@ -17,8 +17,13 @@ fn facts(sign: char) -> Facts {
     let mut facts = Facts::assumed(Release::Bookworm);
     if sign != 'x' {
         facts.unit.insert("ActiveState".to_owned(), "active".to_owned());
-        let etcd = RunningEtcd::without_status(ClusterId(1), MemberId(1), Vec::new());
-        facts.queries.running = Answer::Found(RunningEtcd { quorum: sign == '+', ..etcd });
+        let status = include_str!("../../../logic/survey/samples/status-3.5.json");
+        let members = include_str!("../../../logic/survey/samples/members-3.5.json");
+        let status: StatusResponse = serde_json::from_str(status).unwrap();
+        let etcd = status.answer(&"n".parse().unwrap(), serde_json::from_str(members).unwrap());
+        let (cluster, id, serves_reads) = (ClusterId(1), MemberId(1), sign == '+');
+        facts.queries.running =
+            Answer::Found(MemberAnswer { cluster, id, serves_reads, ..etcd.unwrap() });
     }
     facts
 }

@@ -148,8 +148,8 @@ impl Worker {
             let detail = surveyed.facts.running().map(|etcd| Detail::Leadership {
                 id: etcd.id,
                 leader: etcd.leader,
-                version: etcd.version,
-                has_alarm: Some(etcd.is_full || etcd.is_corrupt),
+                version: Some(etcd.version),
+                has_alarm: Some(etcd.is_full() || etcd.is_corrupt()),
             });
             self.emit(Entry { event: RunEvent::Seen { what }, detail: detail.map(Box::new) });
         }

@@ -1,8 +1,12 @@
 //! Parses untrusted log lines into events.
 
 use serde::Deserialize;
+use serde_json::Value;
 
-use crate::{base::sanitize, cluster::url_login, event::RunEvent, logic::record::Record};
+use crate::{
+    base::sanitize, cluster::url_login, event::RunEvent, logic::record::Record,
+    runtime::history::migrate,
+};
 
 /// Ten years. A later timestamp is corrupt. Because time is kept monotonic, accepting it would
 /// shift every following event.
@@ -37,6 +41,8 @@ pub(in crate::runtime::history) fn event(line: &[u8]) -> Option<Record> {
     let hidden =
         memchr::memchr(b'@', line).and_then(|_| str::from_utf8(line).ok()).map(url_login::hide);
     let line = hidden.as_deref().map_or(line, str::as_bytes);
+    let upgraded = upgrade_members(line);
+    let line = upgraded.as_deref().unwrap_or(line);
 
     let as_unknown = || {
         let Envelope { ms, .. } = serde_json::from_slice(line).ok()?;
@@ -46,6 +52,20 @@ pub(in crate::runtime::history) fn event(line: &[u8]) -> Option<Record> {
         .ok()
         .or_else(as_unknown)
         .filter(|record| is_plausible_time(record.ms))
+}
+
+/// Returns `None` unless the line has a node's survey or a member's answer.
+fn upgrade_members(line: &[u8]) -> Option<Vec<u8>> {
+    [br#""there""#, br#""knows""#].iter().find_map(|key| memchr::memmem::find(line, *key))?;
+    let mut record: Value = serde_json::from_slice(line).ok()?;
+    if let Some(what) = record.pointer_mut("/event/what") {
+        migrate::member::upgrade_observation(what);
+    }
+    if let Some(status) = record.get_mut("detail").filter(|detail| detail["is"] == "status_polled")
+    {
+        migrate::member::upgrade_status(status);
+    }
+    serde_json::to_vec(&record).ok()
 }
 
 pub(super) fn is_plausible_time(ms: u64) -> bool {

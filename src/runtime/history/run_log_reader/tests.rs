@@ -1,7 +1,10 @@
 use proptest::prelude::*;
 
 use super::*;
-use crate::event::{Ended, Looked, Step, TaskId};
+use crate::{
+    event::{Ended, Looked, Step, TaskId},
+    runtime::history::run_log_reader::parse_event,
+};
 
 const HEALTHY: &str = include_str!("../../../../tests/fixtures/screens/healthy.ndjson");
 const LOGS: [&str; 4] = [
@@ -21,7 +24,7 @@ fn open_log(bytes: &[u8]) -> Result<RunLogReader, RunLogError> {
 fn replay_until(log: &str, ms: u64) -> RunView {
     let mut state = RunView::default();
     for line in log.lines() {
-        let record: Record = serde_json::from_str(line).unwrap();
+        let record: Record = parse_event(line).unwrap();
         if record.ms <= ms {
             state.apply(&record);
         }
@@ -62,7 +65,7 @@ fn output_with_invalid_utf8_is_skipped() {
 fn events_can_be_read_from_any_time() {
     let reader = open_log(HEALTHY.as_bytes()).unwrap();
     let all: Vec<_> = reader.events(0).map(Result::unwrap).collect();
-    let parsed: Vec<Record> = HEALTHY.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
+    let parsed: Vec<Record> = HEALTHY.lines().map(|l| parse_event(l).unwrap()).collect();
     assert_eq!(all, parsed);
     for from in [1, 500, 3000, reader.end_ms(), reader.end_ms() + 1] {
         let some: Vec<_> = reader.events(from).map(Result::unwrap).collect();
@@ -205,7 +208,7 @@ proptest! {
         times in 1..80_usize,
         at in 0.0..1.1_f64,
     ) {
-        let mut events: Vec<Record> = HEALTHY.lines().take(1).map(|l| serde_json::from_str(l).unwrap()).collect();
+        let mut events: Vec<Record> = HEALTHY.lines().take(1).map(|l| parse_event(l).unwrap()).collect();
         let mut ms = 0;
         // Repeat the steps, so that some cases span several snapshots.
         for (delay, event) in steps.iter().cycle().take(steps.len() * times) {

@@ -9,7 +9,7 @@ use super::{Effect, LabJob, LabState, repair_shell};
 use crate::{
     base::units,
     cluster::MemberName,
-    event::{By, Hint, RunEvent, TaskOutcome},
+    event::{By, Hint, RunEvent, TaskOutcome, observation::NodeSeen},
     logic::{
         record::exercise::{ExerciseAction, ExerciseId},
         training::{
@@ -342,7 +342,7 @@ pub(crate) fn on_poll(cx: &mut Context, lab: &mut LabState, is_healthy: bool) ->
 /// Forgets the exercises of earlier runs if the machines have been replaced since.
 pub(crate) fn on_surveyed(cx: &Context, lab: &mut LabState) {
     let mut surveys = cx.run.nodes.iter().map(|node| node.seen.as_ref());
-    if surveys.all(|seen| seen.is_some_and(|seen| seen.there.is_empty())) {
+    if surveys.all(|seen| seen.is_some_and(NodeSeen::is_fresh)) {
         let earlier = std::mem::take(&mut lab.earlier);
         lab.exercise = None;
         lab.history.clear();

@@ -2,13 +2,11 @@
 
 use crate::{
     cluster::MemberName,
-    event::{
-        observation::{MemberSeen, NodeSeen},
-        state::{Link, NodeState},
-    },
+    event::state::{Link, NodeState},
     logic::{
         run_view::cluster::ClusterHealth,
         status::{DownCause, Health, MemberStatus, Obstacle, Status},
+        survey::MemberAnswer,
     },
     ui::screen::frame::{Context, PageId},
 };
@@ -52,7 +50,8 @@ fn cluster_exists(cx: &Context) -> bool {
         return false;
     }
 
-    let is_running = |node: &NodeState| node.up() || node.seen.as_ref().is_some_and(NodeSeen::runs);
+    let is_running =
+        |node: &NodeState| node.up() || node.seen.as_ref().is_some_and(|seen| seen.is_running);
     let was_up = cx.succeeded() || cx.run.was_running || cx.planned_fault().is_some();
     was_up
         || cx.run.nodes.iter().any(is_running)
@@ -185,7 +184,7 @@ pub fn has_vitals(cx: &Context) -> bool {
 }
 
 /// What the member `name` last reported: to a poll, or else to the run.
-pub fn report<'a>(cx: &'a Context, name: &str) -> Option<&'a MemberSeen> {
+pub fn report<'a>(cx: &'a Context, name: &str) -> Option<&'a MemberAnswer> {
     let mut members = last_known(cx).into_iter().flat_map(|status| &status.members);
     if let Some(polled) = members.find(|member| member.name == name) {
         return polled.response.as_ref().ok();

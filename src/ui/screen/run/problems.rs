@@ -7,7 +7,6 @@ use crate::{
     cluster::MemberName,
     event::{
         Ended, Finding, Step, TaskOutcome,
-        observation::NodeSeen,
         state::{Link, NodeState},
         words::list,
     },
@@ -131,7 +130,7 @@ pub fn unchecked_nodes(cx: &Context) -> Vec<Problem> {
 }
 
 pub(crate) fn has_running_member(cx: &Context) -> bool {
-    cx.run.nodes.iter().any(|node| node.seen.as_ref().is_some_and(NodeSeen::runs))
+    cx.run.nodes.iter().any(|node| node.seen.as_ref().is_some_and(|seen| seen.is_running))
 }
 
 /// The member of a running cluster whose host key has changed, as after a reinstallation.
@@ -164,8 +163,7 @@ pub fn describe_changes(cx: &Context) -> String {
 
     let files = describe_changed_steps(run);
     let total = run.nodes.len();
-    let had_etcd =
-        run.nodes.iter().filter_map(|n| n.seen.as_ref()).any(|seen| !seen.there.is_empty());
+    let had_etcd = run.nodes.iter().filter_map(|n| n.seen.as_ref()).any(|seen| !seen.is_fresh());
     match run.nodes.iter().filter(|n| n.up()).count() {
         // An etcd from before this run may be running; this run cannot know.
         0 if had_etcd => format!("{files}."),

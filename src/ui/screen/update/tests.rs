@@ -15,7 +15,10 @@ use crate::{
         findings::{Diagnosis, Key as FindingKey, found, values},
         record::Record,
     },
-    runtime::ssh::prompt::{Prompt, Reply},
+    runtime::{
+        history::run_log_reader::parse_event,
+        ssh::prompt::{Prompt, Reply},
+    },
     ui::screen::{
         Capabilities, Context, RunMode, frame::RunInputs, key_hints, kit::keymap::key_of,
         model::pages::Pages, view::exit_summary,
@@ -437,7 +440,7 @@ fn a_check_with_findings_offers_the_repair() {
             ..Context::default()
         });
         for line in log.lines() {
-            let record: Record = serde_json::from_str(line).unwrap();
+            let record: Record = parse_event(line).unwrap();
             send_event(&mut model, record.ms, record.event);
         }
         assert_eq!(model.page, PageId::Cluster);

@@ -6,12 +6,12 @@ use quorate::{
     cluster::{MemberId, quorum},
     event::{
         Ended, MemberPlan, Observation, RunEvent,
-        observation::{KnownMember, MemberSeen, PathSeen},
+        observation::{KnownMember, PathSeen},
     },
     logic::{
         record::{Detail, Entry, Record},
-        status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
-        survey::journal::JournalTail,
+        status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Reach, Status},
+        survey::{MemberAnswer, journal::JournalTail},
     },
     ui::screen::{
         Capabilities, Context, Effect, Job, JobResult, Model, Msg, RunMode,
@@ -35,7 +35,7 @@ const JOURNAL: &str = r#"cursor s=1
 
 pub(super) struct Scene {
     pub(super) model: Model,
-    reports: Vec<MemberSeen>,
+    reports: Vec<MemberAnswer>,
     revision: u64,
 }
 
@@ -57,11 +57,11 @@ impl Scene {
             client_urls: vec![format!("https://{}:2379", plan.address)],
             learner: false,
         };
-        let report = |plan: &MemberPlan| MemberSeen {
+        let report = |plan: &MemberPlan| MemberAnswer {
             node: plan.name.clone(),
             id: plan.id,
             leader: Some(started.members[0].id),
-            knows: started.members.iter().map(entry).collect(),
+            members: started.members.iter().map(entry).collect(),
             db_bytes: 212_000_000,
             ..recorded.run.nodes[0].member.clone().expect("a report")
         };
@@ -117,25 +117,30 @@ impl Scene {
         let has_quorum = signs.matches('+').count() >= quorum(voters);
         let leader = signs.find('+').filter(|_| has_quorum).map(|index| self.reports[index].id);
         let entries =
-            self.reports[0].knows.iter().zip(signs.chars()).filter(|(_, sign)| *sign != '-');
+            self.reports[0].members.iter().zip(signs.chars()).filter(|(_, sign)| *sign != '-');
         let knows: Vec<_> = entries
             .map(|(entry, sign)| KnownMember { learner: sign == 'l', ..entry.clone() })
             .collect();
-        let member = |((report, node), sign): ((&MemberSeen, &MemberPlan), char)| {
+        let member = |((report, node), sign): ((&MemberAnswer, &MemberPlan), char)| {
             let (reads, leader) = (sign == '+' && has_quorum, leader.filter(|_| sign != 'w'));
             let response = match sign {
                 'x' | '-' => {
                     Err(NoAnswer::new(NoAnswerKind::NotListening, "nothing accepts connections"))
                 }
                 't' => Err(NoAnswer::new(NoAnswerKind::TimedOut, "the request timed out")),
-                _ => Ok(MemberSeen { reads, leader, knows: knows.clone(), ..report.clone() }),
+                _ => Ok(MemberAnswer {
+                    serves_reads: reads,
+                    leader,
+                    members: knows.clone(),
+                    revision: Some(self.revision),
+                    read_us: reads.then_some(2_000 + self.revision * 7_919 % 3_000),
+                    ..report.clone()
+                }),
             };
             let message = "etcd is stopped; the data is still there".to_owned();
-            let read_us = reads.then_some(2_000 + self.revision * 7_919 % 3_000);
             MemberStatus {
                 name: node.name.to_string(),
                 address: node.address,
-                readings: Readings { revision: response.is_ok().then_some(self.revision), read_us },
                 response,
                 reach: Reach::Direct,
                 quota_bytes: Some(2_147_483_648),

@@ -133,7 +133,7 @@ fn on_running_members(
     restriction: &Restriction,
     surveys: &Surveys,
 ) -> Option<Diagnosis> {
-    let serves = |facts: &&Facts| facts.running().is_some_and(|etcd| etcd.quorum);
+    let serves = |facts: &&Facts| facts.has_quorum();
     let serving = || surveys.values().map(|node| &node.facts).filter(serves);
     let is_installed =
         serving().all(|facts| facts.tls().is_some_and(|tls| tls.certificate_change.is_none()));

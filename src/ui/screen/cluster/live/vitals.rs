@@ -37,7 +37,7 @@ pub struct Sample {
 impl Sample {
     fn new(ms: u64, status: &Status, previous: Option<&Self>) -> Self {
         let up = || status.members.iter().filter(|member| MemberStatus::is_up(member));
-        let revision = up().filter_map(|member| member.readings.revision).max();
+        let revision = up().filter_map(MemberStatus::revision).max();
         let up_count = match up().count() {
             0 => status.members.iter().filter(|member| member.response.is_ok()).count(),
             count => count,
@@ -45,7 +45,7 @@ impl Sample {
 
         Self {
             ms,
-            read_us: up().filter_map(|member| member.readings.read_us).max(),
+            read_us: up().filter_map(MemberStatus::read_us).max(),
             writes_per_minute: previous.and_then(|sample| sample.write_rate_until(ms, revision?)),
             members: (up_count, status.members.len()),
             can_write: matches!(status.health(), Health::Healthy | Health::Degraded),
@@ -74,7 +74,7 @@ impl Vitals {
             if responses.len() == MAX_RESPONSES {
                 responses.remove(0);
             }
-            responses.push(member.readings.read_us);
+            responses.push(member.read_us());
         }
     }
 

@@ -550,7 +550,7 @@ fn is_change(cx: &Context) -> bool {
 /// Whether an earlier run, or the user, has begun the setup.
 fn is_setup_begun(cx: &Context) -> bool {
     let mut surveys = cx.run.nodes.iter().filter_map(|node| node.seen.as_ref());
-    cx.run.has_intent(Intent::Up) && !is_change(cx) && surveys.any(|seen| !seen.there.is_empty())
+    cx.run.has_intent(Intent::Up) && !is_change(cx) && surveys.any(|seen| !seen.is_fresh())
 }
 
 /// The node that the user has left, another with a step that is begun, or else the next one.

@@ -222,10 +222,10 @@ fn describe_machine(cx: &Context, node: &NodeState, seen: &NodeSeen) -> String {
 
     // Before an upgrade, `installed` is empty, because it is about the cluster file's version.
     let running =
-        if seen.runs() { cx.run.versions.get(node.plan.name.as_str()).copied() } else { None };
+        if seen.is_running { cx.run.versions.get(node.plan.name.as_str()).copied() } else { None };
     match running.or(seen.installed) {
         Some(version) => format!("{machine}, etcd {version}"),
-        None if seen.runs() => format!("{machine}, etcd is running"),
+        None if seen.is_running => format!("{machine}, etcd is running"),
         None => format!("{machine}, no etcd"),
     }
 }

@@ -25,7 +25,7 @@ use crate::{
 pub(crate) fn members(run: &RunState) -> (Vec<KnownMember>, bool) {
     let responder = run.nodes.iter().find_map(|n| n.member.as_ref());
     if let Some(member) = responder {
-        return (member.knows.clone(), member.version.knows_learners());
+        return (member.members.clone(), member.version.knows_learners());
     }
     let plans = run.nodes.iter().map(|n| &n.plan);
     let planned: Vec<_> = plans.map(|p| (p.name.clone(), p.address, p.id)).collect();

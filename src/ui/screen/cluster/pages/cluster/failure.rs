@@ -5,7 +5,7 @@ pub(super) mod view;
 use super::{ClusterControl, show_commands};
 use crate::{
     cluster::MemberName,
-    event::{Ended, Intent, Remedy, Step, observation::NodeSeen},
+    event::{Ended, Intent, Remedy, Step},
     logic::{
         findings::{Fix, FixKind},
         run_view::cluster::{ClusterHealth, MemberState},
@@ -227,7 +227,8 @@ impl FailurePanel {
             _ => return "Nothing changes until you say go.".to_owned(),
         }
 
-        let has_process = cx.run.nodes.iter().flat_map(|node| &node.seen).any(NodeSeen::runs);
+        let has_process =
+            cx.run.nodes.iter().flat_map(|node| &node.seen).any(|seen| seen.is_running);
         if cx.run.ended.is_some() && (up > 0 || has_process) {
             return "etcd keeps running. Nothing changes until you say go.".to_owned();
         }

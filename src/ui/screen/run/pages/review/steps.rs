@@ -128,7 +128,7 @@ fn describe_start(cx: &Context) -> String {
     let is_replaced = cx.run.replacement_cost().is_some();
     let surveys = cx.run.nodes.iter().filter_map(|node| node.seen.as_ref());
     let stopped: Vec<_> = surveys
-        .filter(|survey| is_replaced || !survey.runs())
+        .filter(|survey| is_replaced || !survey.is_running)
         .map(|survey| survey.node.as_str())
         .collect();
     if stopped.len() == cx.run.nodes.len() {

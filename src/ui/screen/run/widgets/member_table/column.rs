@@ -55,8 +55,8 @@ impl Column {
         matches!(self, Self::Database | Self::Revision)
     }
 
-    pub(super) fn cell(self, Row { member, readings }: &Row, theme: &Theme) -> Line<'static> {
-        let entry = member.entry.as_ref();
+    pub(super) fn cell(self, Row { member, live }: &Row, theme: &Theme) -> Line<'static> {
+        let (entry, answer) = (member.entry.as_ref(), live.answer.as_ref());
         let cell = match self {
             Self::Id => member.id.map(|id| theme.muted(id.to_string()).into()),
             Self::Status => {
@@ -78,12 +78,10 @@ impl Column {
             }),
 
             Self::Learner => entry.map(|entry| entry.learner.to_string().into()),
-            Self::Version => readings.version.map(|version| version.to_string().into()),
-            Self::Database => readings.db_bytes.map(|bytes| units::bytes(bytes).into()),
-            Self::Revision => readings.revision.map(|revision| revision.to_string().into()),
-            Self::Response => {
-                readings.responses.as_ref().and_then(|responses| responses.cell(theme))
-            }
+            Self::Version => live.version.map(|version| version.to_string().into()),
+            Self::Database => answer.map(|answer| units::bytes(answer.db_bytes).into()),
+            Self::Revision => live.revision.map(|revision| revision.to_string().into()),
+            Self::Response => live.responses.as_ref().and_then(|responses| responses.cell(theme)),
         };
         cell.unwrap_or_else(|| theme.muted("-").into())
     }

@@ -6,6 +6,7 @@ use ratatui::text::{Line, Span};
 
 use crate::{
     base::units,
+    logic::status::MemberStatus,
     ui::screen::{
         frame::Context,
         kit::{Theme, text},
@@ -63,7 +64,8 @@ fn times(cx: &Context, name: &str, all: &ResponseTimes) -> Vec<Option<u64>> {
     if let Some(polled) = all.get(name) {
         return polled.clone();
     }
-    let logged = polls::member(cx, name).and_then(|member| member.readings.read_us);
-    let verified = polls::report(cx, name).filter(|seen| seen.reads).map(|seen| seen.took_us);
+    let logged = polls::member(cx, name).and_then(MemberStatus::read_us);
+    let verified =
+        polls::report(cx, name).filter(|seen| seen.serves_reads).map(|seen| seen.took_us);
     vec![logged.or(verified)]
 }

@@ -4,20 +4,26 @@ use super::response::{ResponseTimes, Responses};
 use crate::{
     cluster::EtcdVersion,
     event::{observation::KnownMember, table::predicted},
-    logic::run_view::cluster::{Member, MemberState},
+    logic::{
+        run_view::cluster::{Member, MemberState},
+        status::MemberStatus,
+        survey::MemberAnswer,
+    },
     ui::screen::{frame::Context, run::polls},
 };
 
 pub(super) struct Row {
     pub(super) member: Member,
-    pub(super) readings: Readings,
+    pub(super) live: LiveValues,
 }
 
 /// Empty for a member that does not answer, because they would be stale.
 #[derive(Default)]
-pub(super) struct Readings {
+pub(super) struct LiveValues {
+    pub(super) answer: Option<MemberAnswer>,
+    /// A survey knows it too.
     pub(super) version: Option<EtcdVersion>,
-    pub(super) db_bytes: Option<u64>,
+    /// `None` until a poll has found it, because a run's own write makes its answers outdated.
     pub(super) revision: Option<u64>,
     pub(super) responses: Option<Responses>,
 }
@@ -33,7 +39,7 @@ impl Row {
             state: MemberState::Unknown,
             role: None,
         };
-        Self { member, readings: Readings::default() }
+        Self { member, live: LiveValues::default() }
     }
 }
 
@@ -43,18 +49,18 @@ pub(super) fn current(cx: &Context, times: Option<&ResponseTimes>) -> Vec<Row> {
         if member.entry.is_none() {
             member.entry = planned_entry(cx, &member);
         }
-        let readings = answers(&member).then(|| readings(cx, &member.name, times));
-        Row { readings: readings.unwrap_or_default(), member }
+        let live = answers(&member).then(|| live_values(cx, &member.name, times));
+        Row { live: live.unwrap_or_default(), member }
     };
     cx.cluster().members.into_iter().map(row).collect()
 }
 
-fn readings(cx: &Context, name: &str, times: Option<&ResponseTimes>) -> Readings {
+fn live_values(cx: &Context, name: &str, times: Option<&ResponseTimes>) -> LiveValues {
     let report = polls::report(cx, name);
-    Readings {
+    LiveValues {
         version: report.map(|seen| seen.version).or_else(|| cx.run.versions.get(name).copied()),
-        db_bytes: report.map(|seen| seen.db_bytes),
-        revision: polls::member(cx, name).and_then(|status| status.readings.revision),
+        answer: report.cloned(),
+        revision: polls::member(cx, name).and_then(MemberStatus::revision),
         responses: times.map(|times| Responses::of(cx, name, times)),
     }
 }
