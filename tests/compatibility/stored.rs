@@ -1,6 +1,7 @@
 //! What older versions stored, opened by today's program: one module for each version's folder in
 //! `tests/fixtures`, and their helpers.
 
+mod drafts;
 mod every_log;
 mod v0_1;
 mod v0_2_dev;
@@ -24,7 +25,10 @@ use quorate::{
     event::RunState,
     runtime::{
         backup::Metadata,
-        history::{migrate::member::upgrade_status, run_log_reader::parse_event},
+        history::{
+            migrate::{self, member::upgrade_status},
+            run_log_reader::parse_event,
+        },
     },
     ui::screen::{
         Context, Model, Msg, PageId, update, view,
@@ -123,24 +127,14 @@ fn folded(log: &Path) -> RunState {
     state
 }
 
-fn resume_draft(path: &Path) -> (Draft, Model) {
-    let draft: Draft = serde_json::from_str(&text(path)).unwrap();
+fn resume_draft(path: &Path) -> Model {
+    let stored = serde_json::from_str(&text(path)).unwrap();
+    let draft: Draft = serde_json::from_value(migrate::draft::upgrade(stored)).unwrap();
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    model.pages.wizard.welcome.unfinished = Some(draft.clone());
+    model.pages.wizard.welcome.unfinished = Some(draft);
     model.pages.wizard.welcome.select(&model.cx, &model.answers, &MenuItem::ResumeDraft);
     update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    (draft, model)
-}
-
-/// Asserts that the wizard has the members of an older draft, and would save its other answers.
-fn assert_has_answers(model: &Model, mut draft: Draft) {
-    let members = model.answers.nodes.members().unwrap().into_iter();
-    let rows: Vec<_> = members.map(|(name, ip)| (name.to_string(), ip.to_string())).collect();
-    assert_eq!(rows, std::mem::take(&mut draft.older).rows);
-    assert_eq!(
-        Draft { machines: Vec::new(), ..Draft::unless_empty(model, &model.answers).unwrap() },
-        draft
-    );
+    model
 }
 
 /// The lines of the wizard's Nodes page.

@@ -2,7 +2,7 @@
 
 use std::{fmt, path::PathBuf};
 
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::{machine::is_address, pattern};
 use crate::{
@@ -15,8 +15,8 @@ use crate::{
 pub(super) const NO_FILE: &str = "/dev/null";
 const UNSUPPORTED: &str = "Use one host, -p, -l and -i. Put the rest into ~/.ssh/config.";
 
-/// A part of a saved draft: add fields, but never rename them.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// `history::migrate::draft` reads these fields by their names.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub struct SshTarget {
     /// `None` for the member's address.

@@ -1,11 +1,9 @@
 //! The wizard's answers, with which the log of a new cluster begins.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 use strum::VariantArray;
 
-use crate::cluster::{Address, MemberName};
+use crate::cluster::{Address, EtcdVersion, MemberName};
 
 /// The pages that a replay shows. Those about passwords and keys are not logged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, VariantArray)]
@@ -37,14 +35,34 @@ impl WizardPage {
 pub struct WizardAnswers {
     pub page: WizardPage,
     pub nodes: Vec<WizardNode>,
-    /// The fields of the etcd page, with the keys of a saved draft.
-    pub etcd: BTreeMap<String, String>,
+    pub etcd: EtcdAnswers,
 }
 
 impl WizardAnswers {
     pub fn survey(&self, address: Address) -> Option<&SurveySummary> {
         self.nodes.iter().find(|node| node.address == address)?.survey.as_ref()
     }
+}
+
+/// The answers of the etcd page, in a run log and in a draft. The settings are as typed, and so may
+/// be invalid.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EtcdAnswers {
+    /// The ID of an application, `lab` or `other`; `None` while the wizard may still propose one.
+    pub purpose: Option<String>,
+    /// The release that the wizard proposes, which a later quorate must not change.
+    pub recommended_version: EtcdVersion,
+    pub name: String,
+    /// The folder for the cluster file.
+    pub folder: String,
+    pub token: String,
+    pub data_dir: String,
+    /// A release, or `package` for the distribution's.
+    pub version: String,
+    /// A mirror's URL, or a folder with the release; empty for upstream.
+    pub source: String,
+    /// The backup schedule; empty for none.
+    pub backups: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

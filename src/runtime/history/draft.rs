@@ -7,9 +7,13 @@ use std::{
     path::PathBuf,
 };
 
-use super::paths::state_dir;
+use serde_json::Value;
+
+use super::{migrate, paths::state_dir};
 use crate::base::{atomic_file, sanitize};
 
+/// The version of the drafts that this release writes.
+pub const VERSION: u32 = 2;
 /// Far larger than any real draft.
 const MAX_DRAFT_BYTES: u64 = 1 << 20;
 
@@ -29,16 +33,15 @@ pub fn save(text: &str) -> io::Result<()> {
     atomic_file::write(&path, text.as_bytes())
 }
 
-/// Loads and sanitizes the saved draft, if any.
-pub fn load() -> Option<String> {
+/// Loads the saved draft, if any: sanitized, and in today's format.
+pub fn load() -> Option<Value> {
     let mut text = String::new();
     fs::File::open(draft_path().ok()?)
         .ok()?
         .take(MAX_DRAFT_BYTES)
         .read_to_string(&mut text)
         .ok()?;
-    let answers = serde_json::from_str(&text).map(sanitize::json).ok()?;
-    Some(answers.to_string())
+    serde_json::from_str(&text).map(sanitize::json).map(migrate::draft::upgrade).ok()
 }
 
 /// Deletes the saved draft.

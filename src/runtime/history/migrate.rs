@@ -1,3 +1,5 @@
-//! Converts what earlier releases have stored to the current formats, where it is read.
+//! Converts what older releases have stored, where it is read. No other module knows an old format,
+//! and the user's files are never rewritten.
 
+pub mod draft;
 pub mod member;

@@ -162,7 +162,7 @@ mod tests {
         logic::{
             record::{
                 Detail,
-                wizard::{WizardAnswers, WizardPage},
+                wizard::{EtcdAnswers, WizardAnswers, WizardPage},
             },
             run_view::RunView,
         },
@@ -224,7 +224,12 @@ mod tests {
     #[test]
     fn each_page_of_a_preface_has_its_own_moment_and_chapter() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        let answers = |page| WizardAnswers { page, nodes: Vec::new(), etcd: [].into() };
+        let etcd = serde_json::json!({
+            "recommended_version": "3.6.18", "name": "db", "folder": "./db", "token": "db-2027",
+            "data_dir": "/var/lib/etcd", "version": "package", "source": "", "backups": "daily",
+        });
+        let etcd: EtcdAnswers = serde_json::from_value(etcd).unwrap();
+        let answers = |page| WizardAnswers { page, nodes: Vec::new(), etcd: etcd.clone() };
         let preface = [WizardPage::Nodes, WizardPage::Etcd]
             .map(|page| Entry::new(RunEvent::Unknown, Detail::Wizard(answers(page))));
         let mut log =

@@ -185,7 +185,7 @@ fn initial_model(options: &Options, start: &Start) -> Model {
         ..Context::default()
     });
 
-    let saved = draft::load().and_then(|text| serde_json::from_str::<Draft>(&text).ok());
+    let saved = draft::load().and_then(|value| serde_json::from_value(value).ok());
     model.pages.wizard.welcome.unfinished = saved;
     let named = options.course.as_ref().map(|course| course.names.len());
     model.pages.wizard.welcome.machines =

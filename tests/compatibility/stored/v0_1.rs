@@ -1,7 +1,7 @@
 //! What release 0.1 stored, opened by today's program.
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
     time::{SystemTime, UNIX_EPOCH},
@@ -11,11 +11,11 @@ use quorate::{
     cluster::{Cluster, Identity, Login, Member, TlsPaths},
     event::{Ended, Intent, StepOutcome, TaskOutcome, state::TaskState, table},
     pki::{Pairs, issue_for},
-    ui::screen::{Model, PageId, wizard::answers::draft::Draft},
+    ui::screen::{Model, PageId},
 };
 use tempfile::TempDir;
 
-use super::{assert_has_answers, copy_folder, files, folded, resume_draft, says, screen, text};
+use super::{copy_folder, files, folded, resume_draft, says, screen, text};
 
 fn stored(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.1").join(path)
@@ -168,17 +168,8 @@ fn practice_machines_are_known_again() {
 }
 
 /// The wizard, as it goes on with these answers.
-fn taken_up(name: &str) -> (Draft, Model) {
+fn taken_up(name: &str) -> Model {
     resume_draft(&stored(&format!("drafts/{name}.json")))
-}
-
-/// Its answers are those of the draft. That one kept them under the words of its screen.
-fn assert_same(model: &Model, mut draft: Draft) {
-    let now = Draft::unless_empty(model, &model.answers).unwrap();
-    let answers = |draft: &Draft| draft.etcd.values().cloned().collect::<BTreeSet<_>>();
-    assert_eq!(answers(&now), answers(&draft));
-    draft.etcd.clone_from(&now.etcd);
-    assert_has_answers(model, draft);
 }
 
 #[test]
@@ -194,17 +185,15 @@ fn half_finished_wizards_go_on_with_every_answer() {
             &["kubernetes", "./kubernetes", "etcd-cluster-7", "/srv/etcd"][..],
         ),
     ] {
-        let (draft, mut model) = taken_up(name);
+        let mut model = taken_up(name);
         assert_eq!(model.page, page, "{name}");
-        assert_same(&model, draft);
         let shown = screen(&model);
         assert!(answers.iter().all(|answer| shown.contains(answer)), "{name}: {shown}");
         model.page = PageId::NODES;
         let shown = screen(&model);
         assert!(rows.iter().all(|(n, a)| shown.contains(n) && shown.contains(a)), "{shown}");
     }
-    let (draft, model) = taken_up("host-aliases");
-    assert_same(&model, draft);
+    let model = taken_up("host-aliases");
     let aliases: Vec<_> = model
         .answers
         .nodes

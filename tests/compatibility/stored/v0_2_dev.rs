@@ -12,7 +12,7 @@ use quorate::{
     ui::screen::PageId,
 };
 
-use super::{assert_has_answers, folded, resume_draft, screen, text};
+use super::{folded, resume_draft, screen, text};
 
 /// Name, member ID and peer URL, after the repair.
 const MEMBERS: [[&str; 3]; 3] = [
@@ -63,9 +63,8 @@ fn the_log_of_a_repair_loses_nothing_and_ends_with_the_new_member() {
 
 #[test]
 fn a_wizard_draft_keeps_its_version_and_source() {
-    let (draft, model) = resume_draft(&sample("wizard.json"));
+    let model = resume_draft(&sample("wizard.json"));
     assert_eq!(model.page, PageId::ETCD);
-    assert_has_answers(&model, draft);
     let shown = screen(&model);
     assert!(shown.contains("3.5.36") && shown.contains("prod/releases"), "{shown}");
 }

@@ -15,10 +15,12 @@ use std::{
 
 use quorate::{
     event::Ended,
-    logic::machine_list::Machine,
+    logic::machine_list::{Machine, SshTarget},
     runtime::history::{cluster_lock, connections},
     ui::screen::{PageId, wizard::answers::nodes::Row},
 };
+use serde::Deserialize;
+use serde_json::Value;
 
 use super::{
     assert_has_line, assert_plans_saved_members, folded, resume_draft, says, screen, text,
@@ -65,10 +67,13 @@ fn the_cluster_file_gives_the_ids_of_its_saved_plan() {
 
 #[test]
 fn a_wizard_draft_keeps_each_rows_login() {
-    let (draft, model) = resume_draft(&sample("wizard.json"));
+    let model = resume_draft(&sample("wizard.json"));
     assert_eq!(model.page, PageId::NODES);
     let machines = model.answers.nodes.rows().iter().filter_map(Row::machine);
-    assert!(machines.map(Machine::ssh_target).eq(draft.older.ssh.into_values()));
+    let stored: Value = serde_json::from_str(&text(&sample("wizard.json"))).unwrap();
+    let targets =
+        ["db1", "db2", "db3"].map(|name| SshTarget::deserialize(&stored["ssh"][name]).unwrap());
+    assert!(machines.map(Machine::ssh_target).eq(targets));
 
     let shown = screen(&model);
     assert!(shown.contains("deploy@198.18.100.33:2222"), "{shown}");

@@ -12,8 +12,7 @@ use quorate::{
 };
 
 use super::{
-    assert_has_answers, assert_has_line, assert_plans_saved_members, folded, lines, resume_draft,
-    says, screen,
+    assert_has_line, assert_plans_saved_members, folded, lines, resume_draft, says, screen,
 };
 
 fn sample(name: &str) -> PathBuf {
@@ -22,9 +21,8 @@ fn sample(name: &str) -> PathBuf {
 
 #[test]
 fn a_wizard_draft_opens_with_all_its_answers() {
-    let (draft, model) = resume_draft(&sample("wizard.json"));
+    let model = resume_draft(&sample("wizard.json"));
     assert_eq!(model.page, PageId::ETCD);
-    assert_has_answers(&model, draft);
     assert_eq!(
         lines(&model),
         ["db1.localhost 127.0.9.1:1", "127.0.8.2:1 -i '~/keys/db2'", "127.0.9.3:1"]
@@ -37,7 +35,7 @@ fn a_wizard_draft_opens_with_all_its_answers() {
 
 #[test]
 fn a_draft_of_the_first_page_keeps_its_typo_and_drops_the_unused_rows() {
-    let (_, model) = resume_draft(&sample("wizard-nodes.json"));
+    let model = resume_draft(&sample("wizard-nodes.json"));
     assert_eq!(lines(&model), ["127.0.9.1:1", "127.0.9.22380"]);
 
     let shown = screen(&model);

@@ -23,7 +23,7 @@ fn sample(name: &str) -> PathBuf {
 
 #[test]
 fn a_wizard_draft_keeps_its_lines_and_names() {
-    let (_, model) = resume_draft(&sample("wizard.json"));
+    let model = resume_draft(&sample("wizard.json"));
     assert_eq!(lines(&model), ["deploy@127.0.9.1:1", "127.0.9.2:1", "127.0.9.3:1"]);
     assert!(screen(&model).contains("third"));
 }

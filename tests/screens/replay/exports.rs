@@ -12,7 +12,7 @@ use quorate::{
 use ratatui::buffer::Buffer;
 
 use super::playback::replayed;
-use crate::{HEALTHY, draw, records};
+use crate::{HEALTHY, draw};
 
 const GUIDED: &str =
     include_str!("../../fixtures/0.7/lab/state/runs/practice/20270103T055411Z.ndjson");
@@ -33,7 +33,7 @@ fn page(frame: &Buffer) -> Vec<String> {
 /// Compares the first and the last frame of each chapter, and returns the export's pages.
 fn compare(log: &'static str) -> Vec<String> {
     let reader = RunLogReader::from_bytes(log.as_bytes()).expect("a run log");
-    let events: Vec<_> = records(log).collect();
+    let events: Vec<_> = reader.events(0).map(|event| event.expect("an event")).collect();
     let moments = spans(reader.chapters())
         .flat_map(|(_, span)| [span.start, span.end.saturating_sub(1).min(reader.end_ms())]);
 

@@ -5,6 +5,7 @@ mod pages;
 use crossterm::event::KeyCode;
 use quorate::{
     app::new_cluster::{self, NewCluster, SaveError},
+    runtime::history::migrate::draft::upgrade,
     ui::screen::{
         Effect, Exit, Job, Model, Msg, OpenedFrom, PageId, update,
         wizard::{
@@ -121,8 +122,9 @@ fn answers_outlive_the_wizard() {
 #[test]
 fn answers_kept_by_an_older_release_still_open() {
     let kept = include_str!("../../fixtures/screens/wizard-0.1.json");
+    let kept = upgrade(serde_json::from_str(kept).expect("JSON"));
     let mut model = welcome();
-    model.pages.wizard.welcome.unfinished = serde_json::from_str(kept).expect("a draft");
+    model.pages.wizard.welcome.unfinished = serde_json::from_value(kept).expect("a draft");
     model.pages.wizard.welcome.select(&model.cx, &model.answers, &MenuItem::ResumeDraft);
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::ETCD);
@@ -133,9 +135,6 @@ fn answers_kept_by_an_older_release_still_open() {
     assert_eq!(rows, ["etcd-a 127.0.9.1", "etcd-b 127.0.9.2", "etcd-c 127.0.9.3"]);
     let draft = Draft::unless_empty(&model, &model.answers).expect("answers");
     assert_eq!(draft.name(), "icc-etcdx");
-    let kept = serde_json::to_value(&draft).expect("JSON");
-    let keys: Vec<_> = kept["etcd"].as_object().expect("a table").keys().collect();
-    assert_eq!(keys, ["data_dir", "folder", "name", "token"], "no word from the screen");
 }
 
 /// At the review, Back and Esc return to the wizard, and q quits.

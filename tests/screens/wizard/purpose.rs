@@ -204,7 +204,7 @@ fn a_machine_that_cannot_install_the_package_gets_a_release() {
 
 #[test]
 fn a_draft_keeps_the_labs_name_for_other_machines() {
-    let draft = r#"{"done": 3, "rows": [["db1", "192.0.2.11"]], "etcd": {"name": "icc-etcd"}}"#;
+    let draft = r#"{"page": "etcd", "machines": [{"line": "192.0.2.11", "name": "db1"}]}"#;
     let mut model = welcome();
     model.pages.wizard.welcome.unfinished = serde_json::from_str(draft).expect("a draft");
     model.pages.wizard.welcome.select(&model.cx, &model.answers, &MenuItem::ResumeDraft);

@@ -27,10 +27,7 @@ fn the_wizard_asks_again_for_the_login_that_its_draft_leaves_out() {
     let mut model = wizard::etcd();
     model.answers.etcd.field_mut(Setting::Source).set(URL);
     assert!(!checked_screen(&model).contains("do not commit"));
-    assert_eq!(
-        Draft::unless_empty(&model, &model.answers).expect("a draft").etcd["source"],
-        HIDDEN
-    );
+    assert_eq!(Draft::unless_empty(&model, &model.answers).expect("a draft").etcd.source, HIDDEN);
 
     model.answers.etcd.field_mut(Setting::Source).set(HIDDEN);
     assert!(enter(&mut model).is_empty(), "nothing is saved");

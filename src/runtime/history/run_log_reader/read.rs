@@ -41,7 +41,7 @@ pub(in crate::runtime::history) fn event(line: &[u8]) -> Option<Record> {
     let hidden =
         memchr::memchr(b'@', line).and_then(|_| str::from_utf8(line).ok()).map(url_login::hide);
     let line = hidden.as_deref().map_or(line, str::as_bytes);
-    let upgraded = upgrade_members(line);
+    let upgraded = upgrade(line);
     let line = upgraded.as_deref().unwrap_or(line);
 
     let as_unknown = || {
@@ -54,9 +54,11 @@ pub(in crate::runtime::history) fn event(line: &[u8]) -> Option<Record> {
         .filter(|record| is_plausible_time(record.ms))
 }
 
-/// Returns `None` unless the line has a node's survey or a member's answer.
-fn upgrade_members(line: &[u8]) -> Option<Vec<u8>> {
-    [br#""there""#, br#""knows""#].iter().find_map(|key| memchr::memmem::find(line, *key))?;
+/// Returns `None` unless the line has a node's survey, a member's answer or a page of the wizard.
+fn upgrade(line: &[u8]) -> Option<Vec<u8>> {
+    [r#""there""#, r#""knows""#, r#""wizard""#]
+        .iter()
+        .find_map(|key| memchr::memmem::find(line, key.as_bytes()))?;
     let mut record: Value = serde_json::from_slice(line).ok()?;
     if let Some(what) = record.pointer_mut("/event/what") {
         migrate::member::upgrade_observation(what);
@@ -64,6 +66,9 @@ fn upgrade_members(line: &[u8]) -> Option<Vec<u8>> {
     if let Some(status) = record.get_mut("detail").filter(|detail| detail["is"] == "status_polled")
     {
         migrate::member::upgrade_status(status);
+    }
+    if let Some(answers) = record.pointer_mut("/detail/etcd") {
+        migrate::draft::upgrade_etcd_answers(answers);
     }
     serde_json::to_vec(&record).ok()
 }

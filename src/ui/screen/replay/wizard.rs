@@ -29,11 +29,9 @@ use crate::{
 /// One entry for each page, to begin the log with.
 pub fn entries(cx: &Context, answers: &Answers) -> Vec<Entry> {
     let nodes = logged_nodes(cx, answers);
-    let mut etcd = Draft::capture(answers, 0).etcd;
+    let mut etcd = answers.etcd.to_saved();
     // A draft marks where a mirror's login was, and a replay must not ask for it.
-    for answer in etcd.values_mut() {
-        *answer = SplitUrl::new(answer).public;
-    }
+    etcd.source = SplitUrl::new(&etcd.source).public;
 
     let logged = |page| WizardAnswers { page, nodes: nodes.clone(), etcd: etcd.clone() };
     WizardPage::VARIANTS

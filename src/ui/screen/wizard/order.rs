@@ -13,9 +13,6 @@ use super::{
 use crate::ui::screen::frame::{Context, PageId, StepStatus};
 
 /// The pages between Welcome and Review, in order, with their breadcrumb labels.
-///
-/// A saved [draft](super::answers::draft::Draft) has an index into this list, so a page that is
-/// inserted before the end makes older drafts resume one page earlier.
 pub(crate) const PAGES: &[(PageId, &str)] = &[
     (PageId::NODES, "Nodes"),
     (PageId::ACCESS, "Access"),
@@ -47,6 +44,11 @@ pub(super) fn may_save(page: PageId) -> bool {
 /// Whether a page of the wizard is open that comes after the logins.
 pub(crate) fn is_past_access(cx: &Context) -> bool {
     page_index(cx.page) > page_index(PageId::ACCESS)
+}
+
+/// The entry of `PAGES` to which `page` belongs.
+pub(crate) fn step_of(page: PageId) -> Option<PageId> {
+    PAGES.get(page_index(page)?).map(|(step, _)| *step)
 }
 
 /// The page's index in `PAGES`.
@@ -129,8 +131,7 @@ pub(crate) fn breadcrumbs(cx: &Context, answers: &Answers) -> Vec<(StepStatus, &
     pages.retain(|(page, _)| {
         *page != PageId::CLIENTS || cx.page == *page || clients::is_asked(answers)
     });
-    let step =
-        page_index(cx.page).and_then(|index| PAGES.get(index)).map_or(cx.page, |step| step.0);
+    let step = step_of(cx.page).unwrap_or(cx.page);
     let current = pages.iter().position(|(page, _)| *page == step).unwrap_or_default();
 
     let rows = access::rows(answers);

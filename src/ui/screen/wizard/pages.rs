@@ -13,6 +13,7 @@ pub mod welcome;
 use super::Answers;
 use crate::ui::screen::frame::{Page, PageId, pages};
 
+/// A saved draft stores the name of its page, in lower case.
 impl PageId {
     /// The members' names and addresses, tested as the user types.
     pub const NODES: Self = Self::Question("Nodes");

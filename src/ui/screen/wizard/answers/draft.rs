@@ -1,17 +1,14 @@
 //! The wizard's answers, saved if the user quits early.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 
 use super::{
     certificates,
-    etcd::Setting,
     nodes::{self, Row, SavedRow},
 };
 use crate::{
-    cluster::MemberName,
-    logic::machine_list::{Entry, SshTarget},
+    logic::record::wizard::EtcdAnswers,
+    runtime::history::draft::VERSION,
     ui::screen::{
         frame::{Context, PageId},
         wizard::{
@@ -21,15 +18,15 @@ use crate::{
     },
 };
 
-/// A stored format: add fields, but never rename them. It holds no secrets.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// A stored format, which holds no secrets. A new field gets its default in older drafts; any other
+/// change needs a new [`VERSION`], and a conversion in `history::migrate::draft`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Draft {
-    /// The number of pages answered.
-    pub done: usize,
+    pub version: u32,
+    /// The name of the page where the user left off.
+    pub page: String,
     pub machines: Vec<SavedRow>,
-    #[serde(flatten)]
-    pub older: OlderRows,
     /// The SSH user; empty if none was given.
     pub user: String,
     /// The path of the SSH key, as typed.
@@ -40,8 +37,7 @@ pub struct Draft {
     /// The user has chosen the certificates that are on the nodes.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub uses_node_certificates: bool,
-    /// The etcd page's answers, under the keys of `etcd::stored`.
-    pub etcd: BTreeMap<String, String>,
+    pub etcd: EtcdAnswers,
     /// The addresses that the firewalls admit, as typed.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub clients: String,
@@ -49,69 +45,56 @@ pub struct Draft {
     pub admits_this_computer: bool,
 }
 
-/// The machines in a draft of quorate 0.6 or earlier.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct OlderRows {
-    /// Names and addresses, as typed.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub rows: Vec<(String, String)>,
-    /// Host aliases for ssh, where they differ from the member's name.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub aliases: BTreeMap<MemberName, String>,
-    /// The way to log in, by the row's name, where it is not just the address.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub ssh: BTreeMap<String, SshTarget>,
-}
-
-impl OlderRows {
-    /// Leaves out the rows that have only the name that the wizard suggested.
-    fn to_saved(&self) -> impl Iterator<Item = SavedRow> {
-        self.rows.iter().zip(1..).filter_map(|((name, address), number)| {
-            let alias = name.parse().ok().and_then(|name: MemberName| self.aliases.get(&name));
-            let target = self.ssh.get(name).cloned().unwrap_or_default();
-            let entry = Entry::new(name, alias.unwrap_or(name), address, &target);
-            let is_used = !entry.line.is_empty()
-                && (!address.is_empty() || entry.line != format!("icc-etcd-{number}"));
-            is_used.then(|| SavedRow { entry, ..SavedRow::default() })
-        })
+impl Default for Draft {
+    fn default() -> Self {
+        Self::capture(&Answers::default(), PageId::NODES)
     }
 }
 
 impl Draft {
     /// The current answers; `None` if they are all still the defaults.
     pub fn unless_empty(cx: &Context, answers: &Answers) -> Option<Self> {
-        let done = order::page_index(cx.page).unwrap_or_default();
+        let page = order::step_of(cx.page).unwrap_or(PageId::NODES);
         let initial = Answers { etcd: answers.etcd.defaults(), ..Answers::default() };
-        let draft = Self::capture(answers, done);
-        let empty = Self::capture(&initial, done);
+        let draft = Self::capture(answers, page);
+        let empty = Self::capture(&initial, page);
         (draft != empty).then_some(draft)
     }
 
-    pub(crate) fn capture(answers: &Answers, done: usize) -> Self {
+    fn capture(answers: &Answers, page: PageId) -> Self {
+        let mut etcd = answers.etcd.to_saved();
+        // Once the user has seen the purpose, the wizard must not propose another one.
+        if order::may_save(page) {
+            etcd.purpose = Some(answers.etcd.purpose().id().to_owned());
+        }
         Self {
-            done,
+            version: VERSION,
+            page: page_name(page),
             machines: answers.nodes.rows().iter().filter_map(Row::to_saved).collect(),
-            older: OlderRows::default(),
             user: answers.access.user().to_owned(),
             key_file: answers.access.key_file().to_owned(),
             certificates: answers.certificates.chosen_folder().to_owned(),
             uses_node_certificates: answers.certificates.on_nodes.is_accepted,
             clients: answers.clients.addresses.text().to_owned(),
             admits_this_computer: answers.clients.admits_this_computer,
-            etcd: answers.etcd.to_draft(),
+            etcd,
         }
     }
 
     /// The cluster's name, or "a cluster" if it has none yet.
     pub fn name(&self) -> &str {
-        Setting::Name.find_in(&self.etcd).filter(|name| !name.is_empty()).unwrap_or("a cluster")
+        if self.etcd.name.is_empty() { "a cluster" } else { &self.etcd.name }
+    }
+
+    /// The page where the user left off, or the first one if this wizard has no such page.
+    pub(crate) fn last_page(&self) -> PageId {
+        let mut pages = PAGES.iter().map(|(page, _)| *page);
+        pages.find(|page| page_name(*page) == self.page).unwrap_or(PageId::NODES)
     }
 
     /// Puts the answers into the pages' forms.
     pub(crate) fn fill_in(&self, answers: &mut Answers) {
-        let rows = self.machines.iter().cloned().chain(self.older.to_saved());
-        answers.nodes = nodes::State::restore(rows);
+        answers.nodes = nodes::State::restore(self.machines.iter().cloned());
 
         answers.access.set_user(&self.user);
         answers.access.set_key_file(&self.key_file);
@@ -128,13 +111,8 @@ impl Draft {
     /// Restores the answers and opens the page where the user left off.
     pub(crate) fn restore(self, cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
         self.fill_in(answers);
-        let last_page = PAGES.get(self.done).or(PAGES.last()).map(|(page, _)| *page);
-        answers.etcd.has_purpose |= last_page.is_some_and(order::may_save);
 
-        let mut effects = match last_page {
-            Some(page) => go_to(cx, answers, self.resume_page(page)),
-            None => Vec::new(),
-        };
+        let mut effects = go_to(cx, answers, self.resume_page());
         // Read the certificate folder whichever page opens, or it would be treated as unset.
         if cx.page != PageId::CERTIFICATES {
             effects.extend(certificates::on_open(cx, answers));
@@ -142,10 +120,10 @@ impl Draft {
         effects
     }
 
-    /// The page to open if the user left off at `last_page`. No login has been tried yet, so Access
-    /// and Clients may have nothing to ask: the wizard starts one page earlier.
-    fn resume_page(&self, last_page: PageId) -> PageId {
-        match last_page {
+    /// The page to open. No login has been tried yet, so Access and Clients may have nothing to ask:
+    /// the wizard starts one page earlier.
+    fn resume_page(&self) -> PageId {
+        match self.last_page() {
             PageId::ACCESS => PageId::NODES,
             // The files may have changed, and so the user has to see them again.
             page if order::may_save(page) && self.uses_node_certificates => PageId::CERTIFICATES,
@@ -155,27 +133,75 @@ impl Draft {
     }
 }
 
+fn page_name(page: PageId) -> String {
+    page.to_string().to_lowercase()
+}
+
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
-    use crate::ui::screen::{
-        Model,
-        wizard::{WizardJob, answers::certificates::source},
+    use crate::{
+        cluster::releases,
+        runtime::history::migrate::draft::upgrade,
+        ui::screen::{
+            Model,
+            wizard::{
+                WizardJob,
+                answers::{
+                    certificates::source,
+                    etcd::{self, Purpose, Setting, version},
+                },
+            },
+        },
     };
 
     #[test]
-    fn an_older_draft_keeps_its_version() {
-        for (choice, version) in
-            [("kubernetes", Some("3.6.17")), ("lab", None), ("3.5.36", Some("3.5.36"))]
+    fn every_page_keeps_its_stored_name() {
+        let names = ["nodes", "access", "certificates", "etcd", "clients"];
+        let pages =
+            names.map(|name| Draft { page: name.to_owned(), ..Draft::default() }.last_page());
+        assert_eq!(
+            pages,
+            [PageId::NODES, PageId::ACCESS, PageId::CERTIFICATES, PageId::ETCD, PageId::CLIENTS]
+        );
+    }
+
+    #[test]
+    fn a_later_releases_draft_opens_on_the_first_page_if_its_own_is_unknown() {
+        let later = json!({"version": 2, "page": "monitoring", "user": "jo", "alerts": true});
+        let draft: Draft = serde_json::from_value(upgrade(later)).unwrap();
+        assert_eq!((draft.last_page(), draft.user.as_str()), (PageId::NODES, "jo"));
+    }
+
+    #[test]
+    fn an_older_draft_opens_with_its_version_and_its_mirrors_login() {
+        let url = "https://jo:secret@m.example";
+        let older = json!({"etcd": {"source": url}});
+        let mut answers = Answers::default();
+        serde_json::from_value::<Draft>(upgrade(older)).unwrap().fill_in(&mut answers);
+        assert_eq!(version::source(&answers.etcd), Ok(url.parse().unwrap()));
+        assert_eq!(version::release(&answers.etcd), Ok("3.6.17".parse().ok()));
+    }
+
+    #[test]
+    fn every_purpose_is_restored_with_every_version_and_schedule() {
+        let versions = [&releases::RECOMMENDED.to_string(), version::PACKAGE, "3.5.36"];
+        for (purpose, version, schedule) in
+            itertools::iproduct!(Purpose::all(), versions, ["", "daily"])
         {
-            let draft = Draft {
-                etcd: [("purpose".to_owned(), choice.to_owned())].into(),
-                ..Draft::default()
-            };
-            let mut restored = Model::default();
-            draft.restore(&mut restored.cx, &mut restored.answers);
-            let etcd = restored.answers.etcd.etcd().unwrap();
-            assert_eq!(etcd.version.map(|version| version.to_string()).as_deref(), version);
+            let mut state = etcd::State::default();
+            state.set_purpose(purpose);
+            state.field_mut(Setting::Version).set(version);
+            state.field_mut(Setting::Backups).set(schedule);
+
+            let mut restored = etcd::State::default();
+            restored.restore(&state.to_saved());
+            assert_eq!(restored.purpose(), purpose);
+            for setting in Setting::ALL {
+                assert_eq!(restored.text(setting), state.text(setting));
+            }
         }
     }
 

@@ -4,7 +4,6 @@
 mod machines;
 pub mod purpose;
 mod setting;
-mod stored;
 pub mod version;
 
 pub use self::{
@@ -23,9 +22,12 @@ use crate::{
         backup::{BackupPolicy, Backups},
         etcd::Baseline,
         file::DATA_DIR,
-        releases,
+        releases, url_login,
     },
-    logic::side_ports::{METRICS_FLAG, METRICS_URL},
+    logic::{
+        record::wizard::EtcdAnswers,
+        side_ports::{METRICS_FLAG, METRICS_URL},
+    },
     ui::screen::{
         frame::{Destination, PageId},
         kit::Field,
@@ -33,6 +35,7 @@ use crate::{
     },
 };
 
+const DEFAULT_PURPOSE: Purpose = Purpose::Application(Application::Kubernetes);
 const LAB_NAME: &str = "icc-etcd";
 const LAB_TOKEN: &str = "etcd-cluster-0";
 
@@ -40,7 +43,7 @@ const LAB_TOKEN: &str = "etcd-cluster-0";
 pub struct State {
     purpose: Purpose,
     /// Whether the purpose is more than the default, so that nothing else is proposed.
-    pub(super) has_purpose: bool,
+    has_purpose: bool,
     /// The release to propose. A draft keeps the one that it was begun with.
     recommended: cluster::EtcdVersion,
     /// In the order of [`Setting`].
@@ -54,7 +57,7 @@ pub struct State {
 impl Default for State {
     fn default() -> Self {
         let mut state = Self {
-            purpose: Purpose::Application(Application::Kubernetes),
+            purpose: DEFAULT_PURPOSE,
             has_purpose: false,
             recommended: releases::RECOMMENDED,
             fields: Setting::ALL.map(|setting| match setting {
@@ -144,6 +147,45 @@ impl State {
     pub fn propose_token(&mut self, year: Option<i16>) {
         self.year = year;
         self.update_defaults();
+    }
+
+    /// The answers for a draft or a run log. A URL's login is replaced with dots.
+    pub(crate) fn to_saved(&self) -> EtcdAnswers {
+        let text = |setting| url_login::hide_typed(self.text(setting));
+        EtcdAnswers {
+            purpose: self.has_purpose.then(|| self.purpose.id().to_owned()),
+            recommended_version: self.recommended,
+            name: text(Setting::Name),
+            folder: text(Setting::Folder),
+            token: text(Setting::Token),
+            data_dir: text(Setting::DataDir),
+            version: text(Setting::Version),
+            source: text(Setting::Source),
+            backups: text(Setting::Backups),
+        }
+    }
+
+    /// A value that equals its default stays a default, and so follows the name and the purpose.
+    pub(crate) fn restore(&mut self, saved: &EtcdAnswers) {
+        self.has_purpose = saved.purpose.is_some();
+        self.purpose = saved.purpose.as_deref().map_or(DEFAULT_PURPOSE, Purpose::from_id);
+        self.recommended = saved.recommended_version;
+
+        for setting in Setting::ALL {
+            let text = match setting {
+                Setting::Name => &saved.name,
+                Setting::Folder => &saved.folder,
+                Setting::Token => &saved.token,
+                Setting::DataDir => &saved.data_dir,
+                Setting::Version => &saved.version,
+                Setting::Source => &saved.source,
+                Setting::Backups => &saved.backups,
+            };
+            self.update_defaults();
+            if text != self.text(setting) {
+                self.field_mut(setting).set(text);
+            }
+        }
     }
 
     /// Lets the fields that the user has not touched follow the name and the purpose.

@@ -209,10 +209,11 @@ fn menu_line(
 
 fn draft_spans(page: &Welcome, title: &str, style: Style, theme: &Theme) -> Vec<Span<'static>> {
     let Some(draft) = &page.unfinished else { return Vec::new() };
+    let done = order::page_index(draft.last_page()).unwrap_or_default();
     // The wizard's last page appears only if a node has a firewall, so it does not count until the
     // user has reached it.
-    let pages = order::PAGES.len() - usize::from(draft.done < order::PAGES.len() - 1);
-    let message = format!("{} of {pages} pages answered", draft.done.min(pages));
+    let pages = order::PAGES.len() - usize::from(done < order::PAGES.len() - 1);
+    let message = format!("{done} of {pages} pages answered");
     let title = format!("{title} ");
     let pad = " ".repeat(22_usize.saturating_sub(text::width(&title)));
     vec![Span::styled(title, style), pad.into(), theme.running(), format!(" {message}").into()]
