@@ -13,6 +13,7 @@ mod v0_6;
 mod v0_6_lab;
 mod v0_7;
 mod v0_8;
+mod v0_9;
 
 use std::{
     fs,
@@ -150,7 +151,7 @@ fn screen(model: &Model) -> String {
 
 #[test]
 fn a_backups_metadata_loses_nothing() {
-    for version in ["0.5", "0.6", "0.7"] {
+    for version in ["0.5", "0.6", "0.7", "0.8", "0.9"] {
         let stored = text(format!("tests/fixtures/{version}/operator/backup.json").as_ref());
         let new = serde_json::to_value(serde_json::from_str::<Metadata>(&stored).unwrap()).unwrap();
         assert!(says_all(&new, &serde_json::from_str(&stored).unwrap()), "{version}: {new}");

@@ -59,6 +59,11 @@ fn every_draft_continues_on_its_page_with_its_settings() {
     );
     assert_resumes("0.7/wizard.json", PageId::NODES, &later("db-etcd"));
     assert_resumes("0.8/wizard.json", PageId::NODES, &later("etcd"));
+    assert_resumes(
+        "0.9/wizard.json",
+        PageId::ETCD,
+        "Lab|db-etcd|./db-etcd|etcd-cluster-0|/var/lib/etcd|package||",
+    );
 }
 
 #[test]
