@@ -584,7 +584,7 @@ fn baseline() -> Vec<Test> {
         baseline::its_cluster_needs_no_restart_and_gets_no_new_rule_or_port => with_ufw(3),
     };
     tests.extend(tests! { tui:
-        any_order::a_lab_of_the_baseline_continues_and_its_report_verifies => bare(3),
+        any_order::a_lab_of_the_baseline_continues_and_gets_one_true_report => bare(3),
     });
     tests.extend(super::advice::consent_tests_of(&program));
     tests

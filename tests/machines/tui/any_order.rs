@@ -1,6 +1,6 @@
 //! A student does the handout on every machine, in their own order. The report says who did what.
 
-use std::{env, fs, ops::Range};
+use std::{env, fs, ops::Range, path::Path};
 
 use quorate::{cluster::quorum, event::Step};
 
@@ -136,29 +136,57 @@ pub(crate) fn quorate_finishes_a_setup_that_reached_its_quorum_between_two_visit
     assert_credits(lab, &report(&setup.university), &setup.credits);
 }
 
-pub(crate) fn a_lab_of_the_baseline_continues_and_its_report_verifies(lab: &Lab) {
+/// Each visit has work by hand, work by quorate, and a mistake.
+pub(crate) fn a_lab_of_the_baseline_continues_and_gets_one_true_report(lab: &Lab) {
     let mut university = University::prepare(lab);
     university.program = crate::setup::baseline::program().expect("a baseline");
-    let previous = university.program.clone();
+    let logs = university.home().join(".local/state/quorate/runs/icc-etcd");
     let mut setup = Setup::begin(lab, university);
-    for node in [0, 0, 1, 1, 1] {
-        setup.work_in_shell(node);
+    setup.work_with_mistake(0, Planted::FileForDirectory);
+    setup.work_in_shell(0);
+    setup.hand_over_step(2);
+    setup.wait_for_progress();
+    for _ in 0..3 {
+        setup.work_in_shell(1);
     }
 
+    setup.quit();
+    let [old_log] = read_logs(&logs).try_into().expect("one log");
+
     setup.university.program = program();
-    setup.take_break(None);
+    setup.come_back();
     setup.student.wait_for("@icc-etcd-2 ─");
+    setup.work_with_mistake(2, Planted::MisspelledPackage);
     for node in [0, 0, 1] {
         setup.work_in_shell(node);
     }
     setup.hand_over_node(2);
     setup.list_members();
 
-    // The older build writes the report.
-    setup.university.program = previous;
+    let report = setup.finish();
+    assert!(report.contains("| runs | 2,") && report.contains("✓ icc-etcd is healthy"), "{report}");
     let file = lab.state().join("report.md").display().to_string();
-    fs::write(&file, setup.finish()).expect("a file");
+    fs::write(&file, report).expect("a file");
     lab.quorate(&["report", "--verify", &file]).assert_exit(0);
+
+    let [first, second] = read_logs(&logs).try_into().expect("two logs");
+    assert!(first == old_log, "the older log was rewritten");
+    assert_eq!([log_format(&first), log_format(&second)], [1, 2]);
+}
+
+/// The run logs in `folder`, from the oldest to the newest.
+fn read_logs(folder: &Path) -> Vec<String> {
+    let files = fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("a file").path());
+    let mut logs: Vec<_> =
+        files.filter(|file| file.extension().is_some_and(|name| name == "ndjson")).collect();
+    logs.sort();
+    logs.iter().map(|log| fs::read_to_string(log).expect("a log")).collect()
+}
+
+fn log_format(log: &str) -> u64 {
+    let start: serde_json::Value =
+        serde_json::from_str(log.lines().next().expect("a line")).expect("JSON");
+    start["event"]["format"].as_u64().expect("a format")
 }
 
 pub(crate) fn random_orders() -> Vec<Test> {
@@ -204,7 +232,10 @@ fn play_random_order(lab: &Lab, mut random: Random) {
             1 | 2 => setup.hand_over_step(node),
             3 | 4 => setup.work_in_own_terminal(node),
             5 => setup.work_in_shell(node),
-            _ => setup.work_with_mistake(node, &mut random),
+            _ => {
+                let mistake = Planted::choose(STEPS[setup.credits[node].len()], &mut random);
+                setup.work_with_mistake(node, mistake);
+            }
         }
         setup.wait_for_progress();
 
@@ -258,9 +289,8 @@ impl<'a> Setup<'a> {
         started.count() >= quorum(self.credits.len())
     }
 
-    fn work_with_mistake(&mut self, node: usize, random: &mut Random) {
+    fn work_with_mistake(&mut self, node: usize, mistake: Planted) {
         let step = STEPS[self.credits[node].len()];
-        let mistake = Planted::choose(step, random);
         println!("{}: {mistake:?}", self.lab.nodes()[node]);
         self.student.switch_to(node);
         self.student.wait_longer(&format!("╭ {} ─", step.title()), STEP_TIMEOUT_FACTOR);
@@ -342,7 +372,10 @@ impl<'a> Setup<'a> {
         if let Some(node) = node {
             self.work_in_own_terminal(node);
         }
+        self.come_back();
+    }
 
+    fn come_back(&mut self) {
         let mut session = self.open_review();
         session.answer_each(&[("Enter guided", ENTER), ("▸ Cancel", "y\r")]);
         session.wait_until("the lab", STEP_TIMEOUT_FACTOR, |screen| {
@@ -378,7 +411,7 @@ impl<'a> Setup<'a> {
     }
 
     /// Lets quorate check the cluster, and returns the report.
-    fn finish(mut self) -> String {
+    fn finish(&mut self) -> String {
         self.student.press(ENTER);
         self.student.read_table(self.lab);
         self.university.assert_serves_with_own_ca();

@@ -159,7 +159,7 @@ impl Session {
     }
 
     /// Reads the member table on the cluster's page, and quits.
-    pub(super) fn read_table(mut self, lab: &Lab) {
+    pub(super) fn read_table(&mut self, lab: &Lab) {
         self.assert_shell_keeps_half();
         self.wait_longer("✓ Your cluster is up.", STEP_TIMEOUT_FACTOR);
         for node in lab.nodes() {
