@@ -1,14 +1,20 @@
 //! The wizard's drafts of every version: the page on which each continues, and its answers.
 
-use std::path::{Path, PathBuf};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
 
-use quorate::ui::screen::{
-    PageId,
-    wizard::answers::{draft::Draft, etcd::Setting},
+use quorate::{
+    runtime::history::run_log_reader::RunLogReader,
+    ui::screen::{
+        PageId,
+        wizard::answers::{draft::Draft, etcd::Setting},
+    },
 };
 use serde_json::Value;
 
-use super::{resume_draft, text};
+use super::{resume_draft, says_all, text};
 
 fn sample(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures").join(name)
@@ -52,11 +58,13 @@ fn every_draft_continues_on_its_page_with_its_settings() {
     );
     assert_resumes("0.5/wizard.json", PageId::NODES, &first("icc-etcd-2027"));
     assert_resumes("0.6/wizard-nodes.json", PageId::NODES, &first("icc-etcd-2027"));
-    assert_resumes(
-        "0.6/wizard.json",
-        PageId::ETCD,
-        "Application(K3s)|shop|./shop|shop-token|/srv/etcd|3.5.36|/srv/releases|weekly",
-    );
+    for name in ["0.6/wizard.json", "0.10-dev/wizard.json"] {
+        assert_resumes(
+            name,
+            PageId::ETCD,
+            "Application(K3s)|shop|./shop|shop-token|/srv/etcd|3.5.36|/srv/releases|weekly",
+        );
+    }
     assert_resumes("0.7/wizard.json", PageId::NODES, &later("db-etcd"));
     assert_resumes("0.8/wizard.json", PageId::NODES, &later("etcd"));
     assert_resumes(
@@ -64,6 +72,27 @@ fn every_draft_continues_on_its_page_with_its_settings() {
         PageId::ETCD,
         "Lab|db-etcd|./db-etcd|etcd-cluster-0|/var/lib/etcd|package||",
     );
+}
+
+#[test]
+fn a_draft_of_version_2_is_saved_again_without_a_loss() {
+    let file = sample("0.10-dev/wizard.json");
+    let model = resume_draft(&file);
+    let saved = serde_json::to_value(Draft::unless_empty(&model, &model.answers)).unwrap();
+    assert!(says_all(&saved, &serde_json::from_str(&text(&file)).unwrap()), "{saved}");
+}
+
+#[test]
+fn the_answers_in_an_older_log_get_their_names() {
+    let line = r#"{"ms":1,"event":{"is":"unknown"},"detail":{"is":"wizard","page":"etcd","nodes":[],"etcd":{"name":"shop","purpose":"3.5.36","used_for":"k3s"}}}"#;
+    let run = text(&sample("0.9/operator/restart.ndjson"));
+    let log = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&log, format!("{}\n{line}\n", run.lines().next().unwrap())).unwrap();
+
+    let reader = RunLogReader::open(log.path()).unwrap();
+    let etcd = reader.state_at(reader.end_ms()).wizard.unwrap().etcd;
+    assert_eq!((etcd.name.as_str(), etcd.version.as_str()), ("shop", "3.5.36"));
+    assert_eq!(etcd.purpose.as_deref(), Some("k3s"));
 }
 
 #[test]
