@@ -6,7 +6,6 @@ pub(crate) mod bolt;
 pub(crate) mod columns;
 #[expect(clippy::disallowed_methods, reason = "writes files")]
 pub(crate) mod file_set;
-pub(crate) mod glob;
 #[expect(clippy::disallowed_methods, reason = "reads files")]
 pub(crate) mod input_file;
 pub mod numeric_name;

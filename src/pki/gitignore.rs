@@ -19,6 +19,9 @@ const KEY_PATTERNS: [&str; 7] =
     ["*-key.pem*", "*-key[ (]*", "*ca-key[!a-z]*", "*.key", "*.key.*", "*.key-*", "*.key~"];
 const KEY_COMMENT: &str = "Private keys";
 
+/// Only `*` is a wildcard. A `?` would match the `*` of a new line, which covers more.
+type Glob = wildmatch::WildMatchPattern<'*', '\0'>;
+
 /// Appends `names` to the `.gitignore` in `dir`. Existing lines are kept and take precedence: a
 /// name that any pattern matches, even a negated one, is not added.
 ///
@@ -89,24 +92,13 @@ fn last_match<'a>(
         let pattern = line.trim_end().trim_start_matches('!');
         let pattern = pattern.strip_prefix("**/").unwrap_or(pattern);
         if !pattern.contains('/') {
-            return glob_matches(pattern, new.rsplit('/').next().unwrap_or(new));
+            return Glob::new(pattern).matches(new.rsplit('/').next().unwrap_or(new));
         }
 
         // A slash ties the pattern to this folder, and no `*` matches a slash.
         let pattern = format!("/{}", pattern.trim_start_matches('/'));
-        pattern.matches('/').count() == new.matches('/').count() && glob_matches(&pattern, new)
+        pattern.matches('/').count() == new.matches('/').count() && Glob::new(&pattern).matches(new)
     })
-}
-
-/// Supports only `*`, which matches any sequence of characters.
-fn glob_matches(pattern: &str, name: &str) -> bool {
-    match pattern.split_once('*') {
-        None => pattern == name,
-        Some((prefix, rest)) => name.strip_prefix(prefix).is_some_and(|name| {
-            let boundaries = name.char_indices().map(|(index, _)| index).chain([name.len()]);
-            boundaries.filter_map(|index| name.get(index..)).any(|name| glob_matches(rest, name))
-        }),
-    }
 }
 
 #[cfg(test)]

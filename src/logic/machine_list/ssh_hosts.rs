@@ -7,6 +7,8 @@ use std::{
     path::PathBuf,
 };
 
+use wildmatch::WildMatch;
+
 use super::{
     SshTarget,
     described::{DescribedHost, HostList},
@@ -14,7 +16,6 @@ use super::{
     ssh_target::{Destination, NO_FILE},
     vocabulary::{self, Field},
 };
-use crate::base::glob::glob;
 
 const SETTINGS: [&str; 7] =
     ["hostname", "port", "user", "identityfile", "userknownhostsfile", "proxyjump", "proxycommand"];
@@ -181,9 +182,9 @@ fn patterns_match<'a>(patterns: impl Iterator<Item = &'a str>, name: &str) -> bo
     let mut is_match = false;
     for pattern in patterns {
         match pattern.strip_prefix('!') {
-            Some(excluded) if glob(excluded.as_bytes(), name.as_bytes()) => return false,
+            Some(excluded) if WildMatch::new(excluded).matches(name) => return false,
             Some(_) => {}
-            None => is_match |= glob(pattern.as_bytes(), name.as_bytes()),
+            None => is_match |= WildMatch::new(pattern).matches(name),
         }
     }
     is_match

@@ -5,8 +5,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use wildmatch::WildMatch;
+
 use super::ssh_config::{Settings, expand_tilde, home};
-use crate::base::glob::glob;
+use crate::base::sanitize::decode_lossy;
 
 /// Ends an `Include` that includes itself.
 const MAX_DEPTH: usize = 3;
@@ -27,7 +29,7 @@ pub fn beside(first: &str, address: &str) -> Option<String> {
 
 /// The first name of each `Host` whose `HostName` is `address`.
 fn names_in(file: &Path, address: &str, depth: usize) -> Vec<String> {
-    let text = fs::read_to_string(file).unwrap_or_default();
+    let (text, _) = decode_lossy(&fs::read(file).unwrap_or_default());
     let mut names = Vec::new();
     let mut host = None;
     for line in text.lines() {
@@ -47,9 +49,9 @@ fn names_in(file: &Path, address: &str, depth: usize) -> Vec<String> {
 
 fn included_files(pattern: &str) -> Option<Vec<PathBuf>> {
     let path = home().join(".ssh").join(expand_tilde(pattern));
-    let name = path.file_name()?.as_encoded_bytes();
+    let name = WildMatch::new(&path.file_name()?.to_string_lossy());
     let entries = fs::read_dir(path.parent()?).ok()?.flatten();
-    let matches = entries.filter(|entry| glob(name, entry.file_name().as_encoded_bytes()));
+    let matches = entries.filter(|entry| name.matches(&entry.file_name().to_string_lossy()));
     let mut files: Vec<_> = matches.map(|entry| entry.path()).collect();
     files.sort();
     Some(files)

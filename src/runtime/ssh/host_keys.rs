@@ -13,16 +13,14 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
-use crate::base::{
-    glob::glob,
-    input_file::{self, FileKind},
-};
+use crate::base::input_file::{self, FileKind};
 use itertools::Itertools;
 use openssl::{hash::MessageDigest, pkey::PKey, sign::Signer};
 use ssh_key::{
     HashAlg, PublicKey,
     known_hosts::{Entry, HostPatterns, Marker},
 };
+use wildmatch::WildMatch;
 
 /// The location of an entry, displayed as `file:line`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -206,7 +204,7 @@ fn entries<'a>(
 fn matches(patterns: &HostPatterns, name: &str) -> bool {
     match patterns {
         HostPatterns::Patterns(patterns) => {
-            let hit = |p: &str| glob(p.to_ascii_lowercase().as_bytes(), name.as_bytes());
+            let hit = |p: &str| WildMatch::new(&p.to_ascii_lowercase()).matches(name);
             let negated = patterns.iter().filter_map(|p| p.strip_prefix('!')).any(hit);
             !negated && patterns.iter().filter(|p| !p.starts_with('!')).any(|p| hit(p))
         }
