@@ -159,6 +159,15 @@ pub fn bytes(bytes: u64) -> String {
     }
 }
 
+/// Like [`bytes`], rounded down to whole GB, or to whole MB below 1 GB.
+pub fn free_space(free_bytes: u64) -> String {
+    match free_bytes {
+        ..1_000_000 => "0 MB".to_owned(),
+        1_000_000..1_000_000_000 => bytes(free_bytes - free_bytes % 1_000_000),
+        _ => bytes(free_bytes - free_bytes % 1_000_000_000),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -176,6 +185,8 @@ mod tests {
         assert_eq!(millis(u64::MAX), "18446744073709552 ms");
         assert_eq!(bytes(u64::MAX), "18446744073 GB");
         assert_eq!((bytes(20_480).as_str(), bytes(1_200_000_000).as_str()), ("20 kB", "1.2 GB"));
+        let free = [999_999, 3_900_000, 999_999_999, 8_900_000_000].map(free_space);
+        assert_eq!(free, ["0 MB", "3 MB", "999 MB", "8 GB"]);
     }
 
     #[test]

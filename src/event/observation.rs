@@ -103,15 +103,6 @@ impl NodeSeen {
     }
 }
 
-/// Formats a size such as `18 GB`, using MB below 1 GB.
-#[must_use]
-pub fn room(bytes: u64) -> String {
-    match bytes / 1_000_000_000 {
-        0 => format!("{} MB", bytes / 1_000_000),
-        gigabytes => format!("{gigabytes} GB"),
-    }
-}
-
 /// An entry in etcd's member list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KnownMember {

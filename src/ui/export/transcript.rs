@@ -9,11 +9,8 @@ use super::{
     run_record::{RunRecord, Task, TaskRecord, outcome_lines},
 };
 use crate::{
-    base::units::{elapsed, precise_duration},
-    event::{
-        Ended, Finding, RunEvent, Step, StepOutcome, TaskOutcome, observation::room,
-        table::observed,
-    },
+    base::units::{elapsed, free_space, precise_duration},
+    event::{Ended, Finding, RunEvent, Step, StepOutcome, TaskOutcome, table::observed},
     logic::{findings::is_fault, record::Record, run_view::changes::ChangeStatus},
     runtime::history::{
         chapters::{Chapter, spans},
@@ -246,7 +243,7 @@ pub(super) fn render_machines(run: &RunRecord) -> String {
         };
         let existing =
             if seen.is_fresh() { "nothing".to_owned() } else { seen.traces.iter().join("; ") };
-        let free = room(seen.free_bytes);
+        let free = free_space(seen.free_bytes);
         out.push_str(&row([
             seen.node.as_str(),
             &escape_markdown(&seen.system),

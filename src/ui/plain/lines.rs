@@ -7,9 +7,7 @@ use crate::{
     cluster::MemberName,
     event::{
         Finding, Intent, Observation, RunEvent, Severity, Step, StepOutcome, TaskId, TaskOutcome,
-        observation::{NodeSeen, room},
-        state::NodeState,
-        words::list,
+        observation::NodeSeen, state::NodeState, words::list,
     },
     logic::{
         findings::is_fault,
@@ -261,7 +259,7 @@ fn format_header(state: &RunView, paint: Paint) -> Vec<String> {
 }
 
 fn format_survey(seen: &NodeSeen) -> String {
-    let free = format!("{} free", room(seen.free_bytes));
+    let free = format!("{} free", units::free_space(seen.free_bytes));
     let etcd = match (seen.installed, seen.offered) {
         (Some(_), _) | (None, None) => None,
         (None, Some(version)) => Some(format!("etcd {version} available")),

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use super::{cluster, purpose, version};
 pub use crate::logic::record::wizard::SurveySummary;
 use crate::{
+    base::units::free_space,
     cluster::{Address, Cluster, EtcdVersion, Identity, MemberName, kubeadm},
-    event::{Severity, observation::room, words::count},
+    event::{Severity, words::count},
     logic::{
         findings::Diagnosis,
         steps::preflight::cross_node,
@@ -113,7 +114,7 @@ fn summarize(
             (None, None) if !facts.has_apt_lists => "no lists yet".to_owned(),
             (None, None) => "no etcd".to_owned(),
         },
-        free: facts.disk.as_ref().map_or_else(|| "?".to_owned(), |(kib, _)| room(kib << 10)),
+        free: facts.disk.as_ref().map_or_else(|| "?".to_owned(), |(kib, _)| free_space(kib << 10)),
         clock: format!("{}.{} s", offset_ms.abs() / 1000, offset_ms.abs() % 1000 / 100),
         skewed: offset_ms.abs() > 1000,
         firewall: facts.firewall.as_ref().map(|firewall| firewall.tool.clone()),
