@@ -3,9 +3,10 @@
 
 use divan::{Bencher, black_box};
 use quorate::{
-    event::{RunEvent, TaskId},
-    logic::record::Record,
-    runtime::history::run_log_reader::parse_event,
+    logic::{
+        record::{Event, Record},
+        script::TaskId,
+    },
     ui::screen::{Model, Msg, update, view},
 };
 use ratatui::{Terminal, backend::TestBackend};
@@ -18,7 +19,7 @@ fn main() {
 
 fn model_at(ms: u64) -> Model {
     let mut model = Model::default();
-    for record in LOG.lines().filter_map(parse_event) {
+    for record in LOG.lines().filter_map(|line| serde_json::from_str::<Record>(line).ok()) {
         if record.ms <= ms {
             update(&mut model, Msg::Run(Box::new(record)));
         }
@@ -32,7 +33,7 @@ fn flood(ms: u64) -> Option<Record> {
     let task: TaskId = "install.packages".parse().ok()?;
     let lines =
         vec!["Unpacking etcd-server (3.4.23-4+b4) over a line that is long".to_owned(); 500];
-    Some(Record::new(ms, RunEvent::Output { node, task, lines, left_out: 0 }))
+    Some(Record::new(ms, Event::Output { node, task, lines, left_out: 0 }))
 }
 
 #[divan::bench(args = [(80, 24), (120, 40), (200, 60)])]

@@ -12,8 +12,7 @@ use std::{
 };
 
 use quorate::{
-    event::{Ended, RunEvent},
-    logic::record::Record,
+    logic::record::{Ended, Event, Record},
     ui::{
         screen::{Context, Exit, Model, RunCommand, RunMode, view},
         terminal,
@@ -28,7 +27,7 @@ fn main() -> io::Result<ExitCode> {
     let log = std::fs::read_to_string(log)?;
     let log: Vec<Record> = log.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
     let practice =
-        log.iter().any(|s| matches!(&s.event, RunEvent::RunStarted(started) if started.practice));
+        log.iter().any(|s| matches!(&s.event, Event::RunStarted(started) if started.practice));
     let run_mode = if practice { RunMode::Practice } else { RunMode::Live };
     let (events, event_rx) = channel();
     let (commands, command_rx) = channel();
@@ -56,12 +55,16 @@ fn main() -> io::Result<ExitCode> {
 fn feed(log: Vec<Record>, events: &Sender<Record>, commands: &Receiver<RunCommand>, mode: &str) {
     let started_at = Instant::now();
     for record in log {
-        let last = matches!(record.event, RunEvent::RunEnded { .. });
+        let last = matches!(record.event, Event::RunEnded { .. });
         let wait = Duration::from_millis(record.ms).saturating_sub(started_at.elapsed());
         let ended = wait_for_stop(commands, wait)
             || last && mode == "hold" && wait_for_stop(commands, Duration::from_hours(1));
         if ended {
-            let event = RunEvent::RunEnded { ended: Ended::Stopped };
+            let event = Event::RunEnded {
+                ended: Ended::Stopped,
+                continue_with: None,
+                has_proved_data_equal: false,
+            };
             drop(events.send(Record::new(record.ms, event)));
             return;
         }

@@ -15,3 +15,4 @@ pub mod platform;
 pub mod sanitize;
 pub mod shell_rows;
 pub mod units;
+pub mod words;

@@ -32,7 +32,7 @@ pub use self::{
     address::Address,
     digest::Digest,
     etcd::Etcd,
-    identity::{ClusterId, Identity, MemberId},
+    identity::{ClusterId, Identity, MemberId, MemberPlan},
     member::{Login, Member},
     name::{ClusterName, MemberName, Token},
     purpose::Purpose,

@@ -268,7 +268,7 @@ fn no_module_uses_a_higher_layer_or_more_than_its_row_allows() {
         if module == "event" {
             paths.retain(|path| !path.starts_with("logic::survey::"));
         } else if module == "logic::run_view" {
-            paths.remove("runtime::history::run_log_reader::parse_event");
+            paths.remove("");
         }
         for path in paths {
             let is_used = |(other, _): &&(String, String)| {

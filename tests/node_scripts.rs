@@ -16,13 +16,12 @@ use quorate::{
         defaults::Defaults,
         etcd::Source,
     },
-    event::Step,
     logic::{
         diagnose::{common_mistakes, compare_nodes, evidence, failed_start_log},
         plan::{Change, ChangeKind},
         reconcile,
         render::{plan_text::Basis, puppet, shell_script},
-        script::{LocalFile, Script, Task},
+        script::{LocalFile, Script, Step, Task},
         status_checks::node_report::NodeReport,
         steps::{
             Assignment, NodeContext, NodeFiles, NodeInputs, Operation, RootUserFiles, SurveyedNode,

@@ -2,7 +2,10 @@
 
 use std::{collections::BTreeMap, fs, path::Path, time::Duration};
 
-use quorate::event::{RunEvent, Stamped, Step};
+use quorate::logic::{
+    record::{Event, Record},
+    script::Step,
+};
 
 use super::Result;
 
@@ -31,16 +34,16 @@ pub(super) fn steps(log: &Path) -> Result<Vec<(String, Duration)>> {
     };
     let mut connected = 0;
     for line in fs::read_to_string(log)?.lines() {
-        let Stamped { ms, event } = serde_json::from_str(line)?;
+        let Record { ms, event } = serde_json::from_str(line)?;
         match event {
-            RunEvent::Connected { .. } => {
+            Event::Connected { .. } => {
                 connected = ms;
                 note(0, "connect".to_owned(), 0, ms);
             }
-            RunEvent::StepStarted { step, .. } if step != Step::Preflight => {
+            Event::StepStarted { step, .. } if step != Step::Preflight => {
                 note(row(step), step.to_string(), ms, ms);
             }
-            RunEvent::StepEnded { step, .. } => {
+            Event::StepEnded { step, .. } => {
                 let from = if step == Step::Preflight { connected } else { ms };
                 note(row(step), step.to_string(), from, ms);
             }

@@ -6,9 +6,7 @@ use std::{
     path::Path,
 };
 
-use quorate::{
-    event::RunEvent, logic::record::Record, runtime::history::run_log_reader::parse_event,
-};
+use quorate::logic::record::{Event, Record};
 
 use super::Result;
 
@@ -36,9 +34,9 @@ const GAP_MS: u64 = 5;
 /// Writes a log of `events` events, which starts and ends like a real setup.
 pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
     let real = include_str!("../../tests/fixtures/screens/earlier-demo.ndjson").lines();
-    let real: Vec<Record> = real.filter_map(parse_event).collect();
-    let is_end =
-        |s: &Record| matches!(s.event, RunEvent::Judged { .. } | RunEvent::RunEnded { .. });
+    let real: Vec<Record> =
+        real.filter_map(|line| serde_json::from_str::<Record>(line).ok()).collect();
+    let is_end = |s: &Record| matches!(s.event, Event::Judged { .. } | Event::RunEnded { .. });
     let end = real.iter().position(is_end).ok_or("no verdict")?;
     let (first, body) = real[..end].split_first().ok_or("an empty log")?;
     let body_len = events - 2;
@@ -46,7 +44,7 @@ pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
     log.write(first, 0)?;
     match shape {
         Shape::Output => {
-            let is_output = |s: &&Record| matches!(s.event, RunEvent::Output { .. });
+            let is_output = |s: &&Record| matches!(s.event, Event::Output { .. });
             let outputs = body.iter().filter(is_output).count();
             let mut left = body_len - body.len();
             let mut outputs_left = outputs;

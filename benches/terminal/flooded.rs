@@ -14,8 +14,7 @@ use std::{
 
 use quorate::{
     cluster::{Cluster, Member},
-    event::Intent,
-    logic::machine_kind::MachineKind,
+    logic::{machine_kind::MachineKind, record::Intent},
     runtime::{
         engine::{self, ConnectFailure, Connection, Connector, Policy, RunConfig, vault::Vault},
         ssh::{

@@ -26,7 +26,6 @@ use std::{
 
 use quorate::{
     logic::record::Record,
-    runtime::history::run_log_reader::parse_event,
     ui::screen::{Model, Msg, update, view},
 };
 use ratatui::{Terminal, backend::TestBackend};
@@ -98,7 +97,8 @@ fn draw() -> Row {
     eprintln!("drawing");
     let mut model = Model::default();
     let log = include_str!("../../tests/fixtures/screens/healthy.ndjson").lines();
-    let log: Vec<Record> = log.filter_map(parse_event).collect();
+    let log: Vec<Record> =
+        log.filter_map(|line| serde_json::from_str::<Record>(line).ok()).collect();
     let Ok(mut screen) = Terminal::new(TestBackend::new(200, 60));
     let mut times = Vec::new();
     for _ in 0..20 {

@@ -139,7 +139,7 @@ fn save_bundle_in(
 
     let events = fs::read_to_string(log).map_err(ArtifactError::io(log))?;
     // The last line may be incomplete while the run is in progress.
-    let parsed: Vec<Record> = events.lines().filter_map(run_log_reader::parse_event).collect();
+    let parsed = run_log_reader::parse_log(&events);
 
     for (name, text) in [
         ("run.ndjson", events.as_str()),

@@ -8,9 +8,8 @@ use std::{
 use super::{Exit, Result, cluster_file::LoadedCluster, lock_file, user_files::parse_path};
 use crate::{
     cluster::MemberName,
-    event::Finding,
     logic::{
-        findings::{Key, found, values},
+        findings::{Finding, Key, found, values},
         steps::backup::{
             snapshot::Snapshot,
             status::{BackupEntry, BackupStatus},

@@ -25,9 +25,8 @@ use self::{
 };
 use super::{Exit, FailedTo, Result, cluster_file::LoadedCluster, keys::ignore, lock_file};
 use crate::{
-    base::{file_set, input_file::real_path},
+    base::{file_set, input_file::real_path, words::count},
     cluster::{Member, TlsPaths, defaults::CLIENT_CA_FILE, extra_name::ExtraName, url::Url},
-    event::words::count,
     logic::findings::{Key, found, values},
     pki::{
         BadAuthority, BadFiles, Check, Need, Requirement, Set, Validity, Verdict, WriteError,

@@ -219,12 +219,9 @@ pub(crate) fn is_match(answer: &str, word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::{Confirmation::*, *};
-    use crate::{
-        event::RunEvent,
-        logic::{
-            findings::{Diagnosis, Wording},
-            record::Record,
-        },
+    use crate::logic::{
+        findings::{Diagnosis, Wording},
+        record::Record,
     };
 
     #[test]
@@ -242,10 +239,10 @@ mod tests {
             (ToTls, &[], None),
         ] {
             let mut view = RunView::default();
-            view.operation = Some(operation);
+            view.operation = operation;
             for id in ids {
                 let cost = Diagnosis::new(id.as_str(), None, Vec::new(), Wording::LogLine);
-                view.apply(&Record::new(0, RunEvent::Found { finding: cost.finding() }));
+                view.apply(&Record::new(0, cost.clone()));
             }
             assert_eq!(Confirmation::for_plan(&view), expected, "{operation:?} {ids:?}");
         }

@@ -4,8 +4,10 @@ use std::{fs, io, path::Path};
 
 use super::{Result, cluster_file::CLUSTER_FILE};
 use crate::{
-    base::sanitize,
-    event::words::{count, list},
+    base::{
+        sanitize,
+        words::{count, list},
+    },
     runtime::{
         backup,
         practice::{self, Options},

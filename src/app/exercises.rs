@@ -11,10 +11,9 @@ use super::{Error, Result, backups, cluster_file::LoadedCluster, disposable};
 use crate::{
     base::sanitize,
     cluster::{Member, MemberName},
-    event::{RunEvent, Step, TaskOutcome, TaskPlan},
     logic::{
-        record::{Entry, exercise::ExerciseAction},
-        script::Script,
+        record::{Event, TaskOutcome, exercise::ExerciseAction},
+        script::{Script, Step, TaskPlan},
         training::exercise::{Exercise, Progress, Repair},
     },
     pki::{BadAuthority, expired_certificate},
@@ -37,12 +36,9 @@ pub(crate) struct Attempt<'a> {
 
 impl Attempt<'_> {
     /// An exam also stops the members that it is not done on. They are not among its nodes.
-    fn entry(self, member: &Member, action: ExerciseAction, event: RunEvent) -> Entry {
-        if self.record.nodes.contains(&member.name) {
-            self.record.id.entry(&member.name, action, event)
-        } else {
-            event.into()
-        }
+    fn event(self, member: &Member, action: ExerciseAction) -> Option<Event> {
+        let is_among_nodes = self.record.nodes.contains(&member.name);
+        is_among_nodes.then(|| self.record.id.event(&member.name, action))
     }
 }
 
@@ -100,7 +96,7 @@ impl PracticeMachines {
         attempt.record.nodes.iter().filter_map(|node| self.loaded.cluster.member(node))
     }
 
-    fn record(&self, entries: Vec<Entry>) {
+    fn record(&self, entries: Vec<Event>) {
         // The send fails if the user has left the run.
         let _ = self.run.send(RunCommand::Record(entries));
     }
@@ -152,10 +148,9 @@ impl PracticeMachines {
             undo: None,
         };
         let action = ExerciseAction::SettingUp { title: plan.title.clone() };
-        let planned =
-            RunEvent::Planned { node: node.clone(), step: Step::Drill, tasks: vec![plan] };
-        let started = RunEvent::TaskStarted { node, task };
-        self.record(vec![attempt.entry(member, action, planned), started.into()]);
+        let planned = Event::planned(node.clone(), Step::Drill, vec![plan]);
+        let started = Event::TaskStarted { node, task };
+        self.record([planned, started].into_iter().chain(attempt.event(member, action)).collect());
         Ok(script)
     }
 
@@ -177,8 +172,8 @@ impl PracticeMachines {
         let took_ms = u64::try_from(started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
         let node = member.name.clone();
         let task = attempt.record.id.task();
-        let ended = RunEvent::TaskEnded { node, task, outcome, took_ms };
-        self.record(vec![attempt.entry(member, action, ended)]);
+        let ended = Event::TaskEnded { node, task, outcome, took_ms };
+        self.record([ended].into_iter().chain(attempt.event(member, action)).collect());
     }
 
     /// Checks the steps in order; `None` if `node` cannot be reached. An exam is checked with

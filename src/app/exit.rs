@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use crate::event::Ended;
+use crate::logic::record::Ended;
 
 /// The process exit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

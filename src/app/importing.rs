@@ -14,12 +14,9 @@ use super::{
     launch::open_certificates,
 };
 use crate::{
+    base::words::{count, number},
     cluster::{Cluster, Member, backup::hide_after},
-    event::{
-        Finding,
-        words::{count, number},
-    },
-    logic::findings::Diagnosis,
+    logic::findings::{Diagnosis, Finding},
     runtime::{
         engine::{connector::ssh::SshConnector, status::StatusReader},
         history::known,

@@ -12,8 +12,8 @@ use std::{
 
 use super::{Exit, cluster_file::LoadedCluster, lock_file};
 use crate::{
+    base::words::capitalize,
     cluster::{MemberName, Secret},
-    event::words::capitalize,
     logic::{
         findings::{Key, found, values},
         survey::endpoint::is_all_plain,

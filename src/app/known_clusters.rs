@@ -22,10 +22,11 @@ use super::{
 use crate::{
     base::{input_file::real_path, units::relative_time},
     cluster::ClusterName,
-    event::{Ended, Intent, RunState, Step},
     logic::{
         machine_kind::MachineKind,
+        record::{Ended, Intent},
         run_view::RunView,
+        script::Step,
         status::{Health, MemberStatus, NoAnswerKind},
         training::exercise::Exercise,
     },
@@ -131,7 +132,7 @@ fn read_records(listed: &ListedCluster) -> (ClusterSummary, Option<LiveQuery>) {
         None => has_lock(&listed.file),
     };
     // A run that was refused says nothing about the cluster.
-    let may_be_up = run.as_ref().is_some_and(|run| is_unfinished(run) && !run.went);
+    let may_be_up = run.as_ref().is_some_and(|run| is_unfinished(run) && !run.is_confirmed());
 
     let loaded = find_file(&listed.file).ok();
     let recorded = recorded_status(listed, run.as_ref(), loaded.as_ref(), &ZonedDateTime::now());
@@ -318,12 +319,12 @@ fn has_lock(file: &Path) -> bool {
 }
 
 /// Whether the run was an `up` that did not finish.
-fn is_unfinished(run: &RunState) -> bool {
+fn is_unfinished(run: &RunView) -> bool {
     let up = run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
     up && !matches!(run.ended, Some(Ended::Well | Ended::WithFindings))
 }
 
-fn was_reset(run: &RunState) -> bool {
+fn was_reset(run: &RunView) -> bool {
     run.started.as_ref().is_some_and(|started| started.intent == Intent::Reset)
 }
 
@@ -359,16 +360,17 @@ fn describe_outcome(run: &RunView) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::runtime::history::run_log_reader::parse_event;
+    use crate::logic::run_view::RunPhase;
 
     fn run(intent: Intent, went: bool, ended: Option<Ended>) -> RunView {
         let log = include_str!("../../tests/fixtures/screens/healthy.ndjson");
         let mut run = RunView::default();
         for line in log.lines() {
-            run.apply(&parse_event(line).unwrap());
+            run.apply(&serde_json::from_str(line).unwrap());
         }
-        run.state.started.as_mut().unwrap().intent = intent;
-        (run.state.went, run.state.ended) = (went, ended);
+        run.started.as_mut().unwrap().intent = intent;
+        run.phase = if went { RunPhase::Confirmed } else { RunPhase::Review };
+        run.ended = ended;
         run
     }
 

@@ -17,10 +17,10 @@ use super::{
 };
 use crate::{
     base::units::{TimeStyle, utc_time},
-    event::Intent,
     logic::{
         findings::{Fix, Key, found, values},
         machine_kind::MachineKind,
+        record::Intent,
         steps::{Operation, Request},
     },
     pki::{files, inspect::SOON},

@@ -18,10 +18,9 @@ use crate::{
         backup::BackupOrigin,
         defaults::{CLIENT_CA_FILE, Defaults},
     },
-    event::observation::KnownMember,
     logic::{
         reconcile::{KnownCluster, folder_age::LastRun},
-        survey::records::FileVersion,
+        survey::{observation::KnownMember, records::FileVersion},
     },
     runtime::{
         engine::{config::LockFile, status::StatusReader, vault::Listing},
@@ -199,8 +198,10 @@ mod tests {
     use super::*;
     use crate::{
         cluster::{Identity, file::tests::lab},
-        event::{Ended, Intent, Severity},
-        logic::findings::FindingId,
+        logic::{
+            findings::{FindingId, Severity},
+            record::{Ended, Intent},
+        },
         runtime::engine::{
             RunConfig,
             tests::fake_host::{self, Behavior, FakeCluster},

@@ -29,9 +29,9 @@ use crate::{
         atomic_file,
         input_file::{self, FileKind, read_text},
         sanitize::decode_lossy,
+        words::capitalize,
     },
     cluster::{Cluster, Etcd, Login, Member, MemberName, Secret, TlsPaths, url_login::LOGIN_FILE},
-    event::words::capitalize,
     pki::{IssueError, Need, Pairs, Set, Validity, gitignore, issue_for, request::request_for},
     runtime::{
         engine::Connector,

@@ -14,11 +14,11 @@ use super::{
 };
 use crate::{
     cluster::{ClusterName, Member, MemberName, Release},
-    event::Intent,
     logic::{
         findings::{Diagnosis, Findings, Key, found, values},
         plan::Rules,
         reconcile::{Assessment, Inputs},
+        record::Intent,
         render::{
             plan_text::{Basis, PlanText},
             puppet,

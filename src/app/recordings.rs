@@ -11,8 +11,7 @@ use crate::{
         atomic_file,
         input_file::{FileKind, read_text},
     },
-    event::RunStarted,
-    logic::record::Record,
+    logic::record::{Record, RunStarted},
     runtime::{
         history::{
             excerpt::{Excerpt, ExcerptError},

@@ -23,8 +23,11 @@ use super::{
     edits::PendingEdits,
 };
 use crate::{
-    event::{Ended, RunEvent},
-    logic::{record::Record, run_view::RunView, steps::OperationKind},
+    logic::{
+        record::{Ended, Event, Record},
+        run_view::RunView,
+        steps::OperationKind,
+    },
     runtime::{
         engine::{self, Connector, RunCommand, RunConfig},
         history::run_log::RunLog,
@@ -56,7 +59,7 @@ pub(crate) struct FinishedRun {
 }
 
 impl Run {
-    /// Starts the run, and returns it with its records. The last record is [`RunEvent::RunEnded`].
+    /// Starts the run, and returns it with its records. The last record is [`Event::RunEnded`].
     /// The `edits` are written before the first change to a machine.
     pub(crate) fn start(
         config: RunConfig,
@@ -130,7 +133,7 @@ impl Run {
 
     /// Whether the run has shown its plan with `record`, and now waits for an answer.
     pub(crate) fn waits_after(&self, record: &Record) -> bool {
-        self.waits_at_plan && record.event == RunEvent::Ready
+        self.waits_at_plan && record.event == Event::Ready
     }
 
     /// What the user has to confirm before the plan in `view` starts, if anything.
@@ -191,8 +194,8 @@ fn record(
         }
         match record.event {
             // The run cannot continue, but the screen may stay open for hours.
-            RunEvent::Judged { ended } if ended != Ended::Incomplete => drop(lock.take()),
-            RunEvent::RunEnded { ended } => outcome = ended,
+            Event::Judged { ended, .. } if ended != Ended::Incomplete => drop(lock.take()),
+            Event::RunEnded { ended, .. } => outcome = ended,
             _ => {}
         }
 

@@ -12,8 +12,7 @@ use super::{
 use crate::{
     base::numeric_name::is_numeric_name,
     cluster::Member,
-    event::Finding,
-    logic::render::ssh_arguments::ssh_arguments,
+    logic::{findings::Finding, render::ssh_arguments::ssh_arguments},
     runtime::{
         engine::{
             connector::ssh::SshConnector,

@@ -17,8 +17,8 @@ use super::{
     machines::{options_if_all_off, switched_off},
 };
 use crate::{
+    base::words::list,
     cluster::{Identity, Member, MemberName},
-    event::words::list,
     logic::{
         connect::{Client, client_status::ClientStatus, members_ca::MembersCa},
         findings::{Diagnosis, FindingId, Findings, Key, Occasion, decide, found, values},

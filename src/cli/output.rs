@@ -6,8 +6,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 
 use super::{args::GlobalArgs, stream};
 use crate::{
-    event::RunState,
-    logic::findings::Diagnosis,
+    logic::{findings::Diagnosis, run_view::RunView},
     runtime::backup::{Progress, Update},
     ui::{plain::wrap::for_terminal, screen::run::widgets::member_table},
 };
@@ -37,7 +36,7 @@ fn width_of(stream: &impl IsTerminal) -> usize {
 }
 
 /// The table that fits the terminal. A pipe or a file gets that of `etcdctl`, for scripts.
-pub(crate) fn terminal_table(state: &RunState) -> String {
+pub(crate) fn terminal_table(state: &RunView) -> String {
     member_table::lines(state, terminal_width()).join("\n")
 }
 

@@ -9,14 +9,13 @@ use super::Cli;
 use crate::{
     app::Exit,
     cluster::Member,
-    event::{Ended, Intent, RunEvent},
     logic::{
         findings::{
             Key,
             catalog::tests::{REWORD_VARIABLE, advised_commands, every_diagnosis},
             found, values,
         },
-        record::Record,
+        record::{Ended, Event, Intent, Record},
     },
     runtime::{
         engine::{
@@ -97,7 +96,7 @@ fn engine_runs() -> Vec<Vec<Record>> {
         let connector = WithEvidence(FakeConnector(behavior, world), evidence);
         let run = engine::start(config, Arc::new(connector)).unwrap();
         let mut log: Vec<Record> = Vec::new();
-        while !log.last().is_some_and(|last| matches!(last.event, RunEvent::RunEnded { .. })) {
+        while !log.last().is_some_and(|last| matches!(last.event, Event::RunEnded { .. })) {
             log.push(run.events.recv().unwrap());
         }
         run.join();
@@ -138,15 +137,19 @@ fn subprocess_decide_and_replay() {
     let mut results: String = runs.iter().map(|log| decisions(log)).collect();
     let node = "icc-etcd-1".parse().unwrap();
     // The findings of a real check are replaced with each entry of the catalog in turn.
-    let is_outcome = |record: &&Record| {
-        matches!(record.event, RunEvent::Found { .. } | RunEvent::RunEnded { .. })
-    };
+    let is_outcome =
+        |record: &&Record| matches!(record.event, Event::Found { .. } | Event::RunEnded { .. });
     let mut check: Vec<_> = runs[0].iter().filter(|record| !is_outcome(record)).cloned().collect();
-    check.retain(|record| !matches!(record.event, RunEvent::Planned { .. }));
+    check.retain(|record| !matches!(record.event, Event::Planned { .. }));
     for diagnosis in every_diagnosis(&node) {
         for ended in [Ended::Incomplete, Ended::Refused] {
-            let end =
-                [Record::new(1, diagnosis.clone()), Record::new(1, RunEvent::RunEnded { ended })];
+            let end = [
+                Record::new(1, diagnosis.clone()),
+                Record::new(
+                    1,
+                    Event::RunEnded { ended, continue_with: None, has_proved_data_equal: false },
+                ),
+            ];
             results += &decisions(&[check.as_slice(), &end].concat());
         }
     }
@@ -154,7 +157,14 @@ fn subprocess_decide_and_replay() {
     // These nodes are down. Only without that evidence does a finding explain the silence.
     check.truncate(1);
     check.push(Record::new(1, found(Key::NO_ANSWER_OTHER_ADDRESS, None, values!(nodes = "n1"))));
-    check.push(Record::new(1, RunEvent::RunEnded { ended: Ended::Incomplete }));
+    check.push(Record::new(
+        1,
+        Event::RunEnded {
+            ended: Ended::Incomplete,
+            continue_with: None,
+            has_proved_data_equal: false,
+        },
+    ));
     results += &decisions(&check);
 
     let logs: Vec<Vec<Record>> =

@@ -68,6 +68,14 @@ impl MemberId {
     pub const NONE: Self = Self(0);
 }
 
+/// A planned member, with its expected ID.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct MemberPlan {
+    pub name: MemberName,
+    pub address: Address,
+    pub id: MemberId,
+}
+
 /// The IDs of a cluster and its members.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {

@@ -35,6 +35,7 @@
 pub mod catalog;
 mod decide;
 pub mod diagnosis;
+mod finding;
 mod fix;
 pub mod journal;
 mod keep;
@@ -54,6 +55,7 @@ pub use self::{
         ADOPTED_VALUE, AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, Lead, Level, UNKNOWN_CLUSTER,
         Wording, blocker, found, warning,
     },
+    finding::{Finding, Severity},
     fix::{Fix, FixKind},
     journal::{journal, scan_terminal},
     keep::{Keep, KeptSettings, KeptVersion},

@@ -53,7 +53,6 @@ pub use self::{
 };
 use crate::{
     cluster::{Cluster, ClusterId, Digest, MemberName, defaults::Defaults},
-    event::observation::KnownMember,
     logic::{
         connect::client_status::ClientStatus,
         plan::{self, Observed, Plan, Rules, Situation, Trust},
@@ -64,7 +63,10 @@ use crate::{
             defaults::ClusterDefaults,
             firewall::FirewallPlan,
         },
-        survey::records::{FileVersion, ReplacedValue, RestoreRecord},
+        survey::{
+            observation::KnownMember,
+            records::{FileVersion, ReplacedValue, RestoreRecord},
+        },
     },
 };
 

@@ -7,19 +7,23 @@ pub mod by_hand;
 pub mod changes;
 pub mod cluster;
 pub mod credits;
+pub mod drill;
+mod fold;
 pub mod guidance;
 pub mod history;
 pub mod lab_work;
-mod legacy;
 mod member_tracker;
+pub mod node;
 pub mod node_steps;
 pub mod operation;
 pub mod predictions;
+pub mod table;
 #[cfg(test)]
 mod tests;
 pub mod verdict;
+mod voting;
 
-use std::{collections::BTreeMap, ops::Deref};
+use std::collections::BTreeMap;
 
 pub use self::member_tracker::FRESH_MS;
 use self::{
@@ -29,37 +33,67 @@ use self::{
     changes::Changes,
     cluster::{ClusterHealth, ClusterState},
     credits::Credits,
+    drill::DrillState,
     guidance::Guidance,
     history::History,
     member_tracker::MemberTracker,
+    node::{NodeState, TaskState},
     predictions::Predictions,
 };
 use crate::{
-    cluster::{EtcdVersion, MemberName},
-    event::{
-        Ended, Finding, Intent, Observation, RunEvent, RunStarted, RunState, Step, StepOutcome,
-        TaskId, TaskPlan, drill::Drilled, state::TaskState,
-    },
+    cluster::{EtcdVersion, MemberId, MemberName, quorum},
     logic::{
-        findings::{Diagnosis, FindingId, Fix, Key, Progress, Tag, UNKNOWN_CLUSTER, resolve},
+        findings::{Diagnosis, Finding, FindingId, Fix, Tag, UNKNOWN_CLUSTER},
         machine_kind::MachineKind,
         record::{
-            Detail, Record, exercise::ExerciseEvent, release_note::ReleaseNote,
-            shell::ShellPurpose, syllabus::Syllabus, wizard::WizardAnswers,
+            Ended, FileChange, Intent, Looked, RunStarted, StepOutcome, TaskOutcome,
+            exercise::ExerciseEvent, release_note::ReleaseNote, shell::ShellPurpose,
+            syllabus::Syllabus, wizard::WizardAnswers,
         },
-        script::task_name,
+        script::{Step, TaskId, TaskPlan},
         status::{Health, Status},
         steps::OperationKind,
     },
 };
 
-/// Extends the public [`RunState`], to which it dereferences, with the records' [`Detail`]s.
+/// The state of a run, accumulated from its records by [`Self::apply`].
 #[derive(Clone, Debug, Default, PartialEq)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct RunView {
-    pub state: RunState,
-    /// `None` if an older log does not reveal it.
-    pub operation: Option<OperationKind>,
+    /// The run's header; `None` before the first event.
+    pub started: Option<RunStarted>,
+    /// The nodes, in the order of the cluster file.
+    pub nodes: Vec<NodeState>,
+    /// In the order of discovery.
+    pub findings: Vec<Finding>,
+    /// The plan's ID, as `up --plan` takes it.
+    pub plan: Option<String>,
+    /// The plan as text, for saving to a file.
+    pub plan_text: String,
+    /// The planned change to each file.
+    pub files: Vec<FileChange>,
+    pub phase: RunPhase,
+    /// The user asked to stop.
+    pub stopping: bool,
+    /// The earliest certificate expiry, in seconds since 1970.
+    pub certificates_end: Option<i64>,
+    /// The member through which the test value was written.
+    pub written_by: Option<MemberName>,
+    /// The member through which the test value was read back, and whether it matched.
+    pub read_by: Option<(MemberName, bool)>,
+    /// The view that the presenter opened last.
+    pub looked: Option<Looked>,
+    /// The most recent drill.
+    pub drill: Option<DrillState>,
+    /// The run's verdict.
+    pub ended: Option<Ended>,
+    /// When the verdict was reached, or confirmed by a drill, in milliseconds since the start.
+    pub judged_ms: Option<u64>,
+    /// No more events will follow.
+    pub over: bool,
+    /// The time of the last event, in milliseconds since the start.
+    pub ms: u64,
+    pub operation: OperationKind,
     pub changes: Changes,
     pub activities: Activities,
     pub history: History,
@@ -69,8 +103,8 @@ pub struct RunView {
     pub predictions: Predictions,
     /// The name that the practice machines were built for.
     pub student: Option<String>,
-    /// The course that the run follows; `None` outside a lab, and in older logs.
-    pub course: Option<Box<Syllabus>>,
+    /// The course that the run follows; `None` outside a lab.
+    pub course: Option<Syllabus>,
     /// The commands that quorate has typed into the user's shell: where, and for which task.
     pub typed_commands: Vec<(MemberName, Option<TaskId>)>,
     /// The user that quorate has logged in as. Unlike the link, it outlasts an outage.
@@ -94,7 +128,7 @@ pub struct RunView {
     pub is_finishing_first: bool,
     /// Names the cluster in a command, if its name does not. See [`Self::cluster_argument`].
     pub argument: Option<String>,
-    /// The command that continues an unfinished run. `None` in older logs.
+    /// The command that continues an unfinished run.
     pub continue_with: Option<String>,
     /// etcd was already running before this run, so its steps cannot be undone.
     pub was_running: bool,
@@ -104,15 +138,17 @@ pub struct RunView {
     pub status: Option<(u64, Status)>,
     /// The latest poll that any member has answered. A log does not have it.
     pub last_answered: Option<(u64, Status)>,
-    /// The members' data was compared for the verdict, and is the same. Older logs do not tell.
+    /// The members' data was compared for the verdict, and is the same.
     pub has_proved_data_equal: bool,
+    /// The screen has offered a repair since the latest poll that the log has.
+    pub is_repair_offered: bool,
     /// A poll has found the cluster unhealthy.
     pub was_unhealthy: bool,
     /// The events of exercises, each with its time in milliseconds since the run began.
     pub exercise_events: Vec<(u64, ExerciseEvent)>,
     /// The node and the rows of a shell that is being recorded.
     pub shell_screen: Option<(MemberName, Vec<String>)>,
-    /// Set while a shell is being recorded, except in older logs.
+    /// Set while a shell is being recorded.
     pub shell_purpose: Option<ShellPurpose>,
     pub shell_is_full_screen: bool,
     /// The wizard's page and answers; set only while they are the latest record.
@@ -121,15 +157,21 @@ pub struct RunView {
     pub versions: BTreeMap<String, EtcdVersion>,
     /// The cluster as the run before this one last saw it, if it existed.
     pub earlier: Option<ClusterState>,
+    /// The revision that a restore returns to.
+    snapshot_revision: Option<String>,
     tracker: MemberTracker,
     aftermath: Aftermath,
-    /// The source of each finding in `state`.
-    diagnoses: Vec<(Finding, Diagnosis)>,
-    mistakes: BTreeMap<MemberName, Vec<Diagnosis>>,
-    /// The short form of each mistake's headline, by the full one.
-    local_headlines: BTreeMap<String, String>,
-    /// Only for a run that was logged without details.
-    legacy: Option<legacy::Decoder>,
+}
+
+/// How far a run has come. A verdict ends the run in any phase, and leaves the phase as it is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum RunPhase {
+    #[default]
+    Preflight,
+    /// The plan is complete, and the user can confirm it.
+    Review,
+    /// The user has confirmed the plan, so the nodes may have changed.
+    Confirmed,
 }
 
 /// How much `up` would do about the problems that a check has found.
@@ -143,260 +185,51 @@ pub enum Repair {
     Complete,
 }
 
-impl Deref for RunView {
-    type Target = RunState;
-
-    fn deref(&self) -> &RunState {
-        &self.state
-    }
-}
-
 impl RunView {
-    /// Whether the polls were logged without details.
-    pub fn has_legacy_polls(&self) -> bool {
-        self.legacy.as_ref().is_some_and(|legacy| legacy.has_polls)
+    pub fn node(&self, name: &MemberName) -> Option<&NodeState> {
+        self.nodes.iter().find(|n| &n.plan.name == name)
+    }
+
+    /// Looks up a member's name by its planned ID.
+    pub fn name_of(&self, id: MemberId) -> Option<&MemberName> {
+        self.nodes.iter().find(|n| n.plan.id == id).map(|n| &n.plan.name)
+    }
+
+    /// The number of members that must be up.
+    pub fn quorum(&self) -> usize {
+        quorum(self.nodes.len())
+    }
+
+    /// The nodes that `step` changed, whether quorate or the user ran it.
+    pub fn changed(&self, step: Step) -> impl Iterator<Item = &NodeState> {
+        let changed = move |t: &TaskState| {
+            t.plan.id.step == step && matches!(t.outcome, Some((TaskOutcome::Changed, _)))
+        };
+        self.nodes.iter().filter(move |n| n.by_hand.contains(&step) || n.tasks.iter().any(changed))
+    }
+
+    /// The leader, if all queried members report the same one.
+    pub fn leader(&self) -> Option<MemberId> {
+        let mut leaders = self.nodes.iter().filter_map(|n| n.member.as_ref()).map(|m| m.leader);
+        let first = leaders.next()??;
+        leaders.all(|l| l == Some(first)).then_some(first)
+    }
+
+    /// Whether the user has confirmed the plan.
+    pub fn is_confirmed(&self) -> bool {
+        self.phase == RunPhase::Confirmed
     }
 
     /// The step of a setup that its last node has finished this very moment. A recording waits there.
     pub fn just_finished(&self) -> Option<Step> {
         let (ms, step) = self.last_tick?;
-        (ms == self.ms && self.went && step.has_tasks() && self.changes.is_empty()).then_some(step)
-    }
-
-    pub fn apply(&mut self, record: &Record) {
-        let ms = record.ms;
-        let event = &record.event;
-        if let RunEvent::RunStarted(started) = event {
-            self.begin_run(started, record.detail.is_none());
-        }
-
-        let had_verdict = self.ended.is_some();
-        self.wizard = None;
-        self.state.apply(ms, event);
-        let decoded = if record.detail.is_none()
-            && let Some(legacy) = &mut self.legacy
-        {
-            legacy.decode(&self.state, &mut self.changes, event)
-        } else {
-            None
-        };
-
-        self.tracker.apply(ms, &self.state, event);
-        if let RunEvent::Connected { node, user, .. } = event {
-            self.logins.insert(node.clone(), user.clone());
-        }
-        self.apply_event(ms, event);
-        if let Some(detail) = record.detail.as_deref().or(decoded.as_ref()) {
-            self.apply_detail(ms, event, detail);
-        }
-        self.extend_history(ms, had_verdict);
-    }
-
-    /// Resets everything that describes only the previous run.
-    fn begin_run(&mut self, started: &RunStarted, is_legacy: bool) {
-        let earlier = self.last_seen_cluster();
-        *self = Self {
-            state: std::mem::take(&mut self.state),
-            history: std::mem::take(&mut self.history),
-            legacy: is_legacy.then(legacy::Decoder::default),
-            earlier,
-            ..Self::default()
-        };
-        self.history.begin_run(started);
-    }
-
-    fn extend_history(&mut self, ms: u64, had_verdict: bool) {
-        // Halfway through preflight, a cluster with a stopped member looks like one that is starting.
-        let is_preflight = !self.ready && !self.went && self.ended.is_none();
-        if is_preflight && self.tracker.is_undecided() {
-            return;
-        }
-
-        if self.tracker.take_dirty() {
-            // A running cluster can seem to be forming, while its members are found one by one.
-            let cluster = self.cluster(None);
-            let is_setup = self.has_intent(Intent::Up) && !self.was_running;
-            if is_setup || cluster.health != ClusterHealth::Forming {
-                self.history.observe(ms, cluster);
-            }
-        }
-        if !had_verdict && self.ended.is_some() && self.has_read_back() {
-            self.history.add_test_write(ms);
-        }
-    }
-
-    fn apply_event(&mut self, ms: u64, event: &RunEvent) {
-        self.changes.apply(&self.state, event);
-        if let RunEvent::StepEnded { step, .. } = event
-            && self.nodes.iter().all(|node| node.is_past(*step))
-        {
-            self.last_tick = Some((ms, *step));
-        }
-
-        self.activities.apply(event);
-        self.predictions.apply(event);
-        self.guidance.apply(event);
-        self.credits.apply(event, &self.guidance);
-        if matches!(event, RunEvent::Judged { .. }) {
-            self.aftermath = Aftermath::default();
-            self.has_proved_data_equal = false;
-        }
-
-        match event {
-            // Older logs show that a release is installed only by the task that unpacks it.
-            RunEvent::Planned { step: Step::Install, tasks, .. } => {
-                self.installs_release |= tasks.iter().any(|task| task.id.name == task_name::UNPACK);
-            }
-            RunEvent::StepStarted { node, step } if self.is_followed => self.reopen(node, *step),
-            RunEvent::Ready => self.end_preflight(),
-            RunEvent::Seen { what: Observation::Flush { node, average_us } } => {
-                let flush = Some((*average_us, node.clone()));
-                self.slowest_disk = self.slowest_disk.take().max(flush);
-            }
-            RunEvent::Looked(looked) if !looked.by_hand => self.shell_screen = None,
-            RunEvent::Drill { what: Drilled::Began { .. } } => self.drill_began_ms = Some(ms),
-            RunEvent::Watching { node, .. } => drop(self.mistakes.remove(node)),
-            RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well }
-                if self.has_intent(Intent::Up) =>
-            {
-                resolve(&mut self.state.findings, Progress::Applied);
-            }
-            _ => {}
-        }
-    }
-
-    fn end_preflight(&mut self) {
-        let mut surveys = self.state.nodes.iter().filter_map(|node| node.seen.as_ref());
-        // The etcd in an unfinished lab is the student's own, from an earlier visit.
-        let continues_lab = self.course.is_some() && self.has_no_cluster();
-        self.was_running =
-            surveys.any(|seen| seen.is_running) && !continues_lab && !self.starts_over();
-
-        if !self.changes.is_empty() {
-            resolve(&mut self.state.findings, Progress::Planned);
-        }
-    }
-
-    fn apply_detail(&mut self, ms: u64, event: &RunEvent, detail: &Detail) {
-        match detail {
-            Detail::Operation {
-                kind,
-                installs_release,
-                is_for_kubeadm,
-                student,
-                course,
-                argument,
-            } => {
-                self.argument.clone_from(argument);
-                self.is_for_kubeadm = *is_for_kubeadm;
-                self.course.clone_from(course);
-                self.student.clone_from(student);
-                self.operation = Some(*kind);
-                self.installs_release = *installs_release;
-            }
-            Detail::Diagnosis(_)
-            | Detail::Mistakes { .. }
-            | Detail::ShellMistake { .. }
-            | Detail::Leadership { .. }
-            | Detail::Upload { .. } => self.apply_paired_detail(event, detail),
-            Detail::Changes { remaining, voters } => {
-                self.changes.update(ms, remaining, voters);
-                self.tracker.set_voters(ms, &self.state, voters);
-            }
-            Detail::Checklist { commands, mode } => {
-                self.guidance.set_commands(event, commands, *mode);
-            }
-            Detail::Tasks { commands, settings } => {
-                self.activities.set_tasks(event, commands, *settings);
-                self.end_watch(event);
-            }
-            Detail::Paused { pause } => {
-                if self.guidance.paused_change().is_some_and(|change| change.part.is_none()) {
-                    self.changes.restart_clock(ms);
-                }
-                self.guidance.set_pause(pause.as_ref());
-            }
-            Detail::ShellScreen { node, rows, purpose, is_full_screen, .. } => {
-                self.shell_is_full_screen = *is_full_screen;
-                self.shell_purpose.clone_from(purpose);
-                self.shell_screen = Some((node.clone(), rows.clone()));
-            }
-            Detail::Wizard(answers) => self.wizard = Some(answers.clone()),
-            Detail::Prediction(event) => self.predictions.record(event),
-            Detail::CommandTyped { node, task } => {
-                self.typed_commands.push((node.clone(), task.clone()));
-            }
-            Detail::ChecklistOpened { node, step, hides_commands } => {
-                self.by_hand.open_checklist(node, *step, *hides_commands);
-            }
-            Detail::CommandsChosen { are_hidden } => {
-                self.by_hand.hides_commands = Some(*are_hidden);
-            }
-            Detail::CommandRevealed { node, task } => self.by_hand.reveal(node, task),
-            Detail::MistakeCaught(mistake) => self.by_hand.add_mistake(mistake),
-            Detail::ReleaseNotes { notes } => self.release_notes.clone_from(notes),
-            Detail::SetupScripts { tasks, commands } => {
-                self.setup_scripts.clone_from(tasks);
-                self.setup_commands.clone_from(commands);
-            }
-            Detail::Following => self.is_followed = true,
-            Detail::OpenSteps { node, steps } => self.credits.set_open_steps(node, steps),
-            Detail::ChapterView => {}
-            Detail::NoCluster => self.tracker.set_unformed(),
-            Detail::DataEqual => self.has_proved_data_equal = true,
-            Detail::FinishingFirst => self.is_finishing_first = true,
-            Detail::Unfinished { command } => self.continue_with = Some(command.clone()),
-            Detail::StatusPolled(status) => self.set_status(ms, status.clone()),
-            Detail::Exercise(event) => self.exercise_events.push((ms, event.clone())),
-        }
-    }
-
-    /// Applies a detail that needs data from its event. With any other event, it is ignored.
-    fn apply_paired_detail(&mut self, event: &RunEvent, detail: &Detail) {
-        match (detail, event) {
-            (Detail::Upload { sent, bytes }, RunEvent::Progress { node, .. }) => {
-                self.activities.set_upload(node, Some((*sent, *bytes)));
-            }
-            (Detail::Diagnosis(diagnosis), RunEvent::Found { finding }) => {
-                if diagnosis.is(Key::ALARM_NOSPACE) {
-                    // etcd's own alarm shows a database at its quota only after the next write.
-                    self.tracker.set_refuses_writes(true);
-                }
-                match self.diagnoses.iter_mut().find(|(logged, _)| logged == finding) {
-                    Some((_, earlier)) => earlier.clone_from(diagnosis),
-                    None => self.diagnoses.push((finding.clone(), diagnosis.clone())),
-                }
-            }
-            (
-                Detail::Mistakes { diagnoses, local_headlines },
-                RunEvent::Watched { node, wrong, .. },
-            ) => {
-                self.mistakes.insert(node.clone(), diagnoses.clone());
-                let headlines = wrong.iter().flatten().map(|finding| finding.says.clone());
-                self.local_headlines.extend(headlines.zip(local_headlines.iter().cloned()));
-            }
-            (Detail::ShellMistake { local_headline }, RunEvent::Overheard { finding }) => {
-                self.local_headlines.insert(finding.says.clone(), local_headline.clone());
-            }
-            (
-                Detail::Leadership { id, leader, version, has_alarm },
-                RunEvent::Seen { what: Observation::Node(seen) },
-            ) => {
-                self.tracker.set_leader(&seen.node, *id, *leader);
-                if let Some(has_alarm) = has_alarm {
-                    self.tracker.set_refuses_writes(*has_alarm);
-                }
-                if let Some(version) = version {
-                    self.versions.insert(seen.node.to_string(), *version);
-                }
-            }
-            _ => {}
-        }
+        (ms == self.ms && self.is_confirmed() && step.has_tasks() && self.changes.is_empty())
+            .then_some(step)
     }
 
     /// Counts output of the node with this index, for a reader that skips the text.
     pub fn count_output(&mut self, node: usize, line_count: usize) {
-        if let Some(node) = self.state.nodes.get(node) {
+        if let Some(node) = self.nodes.get(node) {
             self.activities.count_output(&node.plan.name, line_count);
         }
     }
@@ -425,7 +258,7 @@ impl RunView {
     /// The cluster's state at `now_ms`. Pass `None` for a recording: a log has only the changes, so
     /// its last observations do not expire.
     pub fn cluster(&self, now_ms: Option<u64>) -> ClusterState {
-        self.tracker.state_at(&self.state, now_ms)
+        self.tracker.state_at(self, now_ms)
     }
 
     /// Whether the cluster is known not to have formed yet.
@@ -466,15 +299,7 @@ impl RunView {
 
     /// Whether the run restores a snapshot, which `up` cannot continue.
     pub fn is_restore(&self) -> bool {
-        self.operation == Some(OperationKind::Restore)
-    }
-
-    /// The typed source of a finding. Decisions read this; the finding is only shown.
-    pub fn diagnosis(&self, finding: &Finding) -> Diagnosis {
-        match self.diagnoses.iter().find(|(logged, _)| logged == finding) {
-            Some((_, diagnosis)) => diagnosis.clone(),
-            None => legacy::diagnosis(&self.state, finding),
-        }
+        self.operation == OperationKind::Restore
     }
 
     /// Names the cluster in an advised command, quoted for a shell.
@@ -485,27 +310,18 @@ impl RunView {
 
     /// Whether a file on this computer keeps the run from asking the members.
     pub fn has_local_fault(&self) -> bool {
-        member_tracker::has_local_fault(&self.state)
+        member_tracker::has_local_fault(self)
     }
 
     /// One for each current finding.
     pub fn diagnoses(&self) -> Vec<Diagnosis> {
-        self.findings.iter().map(|finding| self.diagnosis(finding)).collect()
+        self.findings.iter().map(|finding| finding.diagnosis.clone()).collect()
     }
 
     /// The current mistakes in the step that the user does by hand on `node`.
-    pub fn mistakes(&self, node: &MemberName) -> &[Diagnosis] {
-        let is_watched = self.node(node).is_some_and(|node| node.watch.is_some());
-        match self.mistakes.get(node) {
-            Some(mistakes) if is_watched => mistakes,
-            _ => &[],
-        }
-    }
-
-    /// A mistake's headline, for a page that already names its node.
-    pub fn local_headline(&self, mistake: &Finding) -> String {
-        let logged = self.local_headlines.get(&mistake.says);
-        logged.cloned().unwrap_or_else(|| legacy::local_headline(mistake))
+    pub fn mistakes(&self, node: &MemberName) -> impl Iterator<Item = &Diagnosis> + use<'_> {
+        let watch = self.node(node).and_then(|node| node.watch.as_ref());
+        watch.into_iter().flat_map(|watch| &watch.wrong).map(|mistake| &mistake.diagnosis)
     }
 
     /// Whether `task` is among the latest tasks of `step` on `node`, and not from an earlier round.
@@ -572,7 +388,7 @@ impl RunView {
 
     /// Whether quorate, or the user in a step by hand, may have changed a node.
     pub fn may_have_changed_nodes(&self) -> bool {
-        self.went
+        self.is_confirmed()
             || self.by_hand.checklists().next().is_some()
             || self.nodes.iter().any(|node| !node.by_hand.is_empty())
     }

@@ -9,13 +9,18 @@ mod builder;
 pub mod excerpt;
 pub mod layout;
 pub mod move_aside;
+mod step;
 pub mod task;
 pub mod task_name;
 pub mod unlogged_sudo;
 
 use std::{borrow::Cow, fmt::Display, path::PathBuf, time::Duration};
 
-pub use self::{builder::ScriptBuilder, task::Task};
+pub use self::{
+    builder::ScriptBuilder,
+    step::{Step, TaskId},
+    task::{Task, TaskPlan, Transition},
+};
 use crate::cluster::{
     Digest, Secret,
     url_login::{SplitUrl, UrlLogin},

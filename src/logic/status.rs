@@ -20,18 +20,15 @@ pub use self::{
 };
 
 use crate::{
+    base::words::{all, capitalize, list, number},
     cluster::{Address, MemberId, fault_tolerance, quorum},
-    event::{
-        observation::KnownMember,
-        words::{all, capitalize, list, number},
-    },
     logic::{
         findings::Diagnosis,
         steps::verify::{
             measurement::{is_at_quota, nearly_full, nearly_full_finding, unstarted_learner},
-            stall::{self},
+            stall,
         },
-        survey::{MemberAnswer, member_answer::Stall},
+        survey::{MemberAnswer, member_answer::Stall, observation::KnownMember},
     },
 };
 

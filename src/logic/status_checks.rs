@@ -21,8 +21,8 @@ use self::{
     served::ServedCertificates,
 };
 use crate::{
+    base::words::list,
     cluster::{Cluster, ClusterId, MemberName, extra_name::ExtraName},
-    event::words::list,
     logic::{
         connect::{client_network, client_status::ClientStatus, members_ca::MembersCa},
         findings::{Diagnosis, FindingId, Fix, Key, found, values, warning},

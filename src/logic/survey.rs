@@ -16,6 +16,7 @@ pub mod journal;
 pub mod listener;
 pub mod local_etcd;
 pub mod member_answer;
+pub mod observation;
 pub mod obstacles;
 pub mod path_problem;
 pub mod peer_ports;

@@ -58,7 +58,7 @@ const INBOX_CAPACITY: usize = 4_096;
 /// A run in progress.
 pub struct Run {
     pub commands: Sender<RunCommand>,
-    /// Always ends with [`RunEnded`](crate::event::RunEvent::RunEnded).
+    /// Always ends with [`RunEnded`](crate::logic::record::Event::RunEnded).
     pub events: Receiver<Record>,
     thread: JoinHandle<()>,
 }

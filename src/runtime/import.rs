@@ -20,10 +20,9 @@ pub use self::{
 };
 use crate::{
     cluster::{Cluster, Member, MemberName},
-    event::observation::KnownMember,
     logic::{
         findings::Diagnosis,
-        survey::{Facts, records::FileVersion},
+        survey::{Facts, observation::KnownMember, records::FileVersion},
     },
     runtime::fetch::{Certificates, RemoteKey},
 };

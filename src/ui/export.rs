@@ -19,10 +19,7 @@ mod run_record;
 pub mod svg;
 pub mod transcript;
 
-use crate::{
-    event::{RunEvent, RunStarted},
-    logic::record::Record,
-};
+use crate::logic::record::{Event, Record, RunStarted};
 
 /// Returns the title of an exported file: the cluster's name and size, and the date.
 pub fn title(started: &RunStarted) -> String {
@@ -33,7 +30,7 @@ pub fn title(started: &RunStarted) -> String {
 /// Returns the run's start event, if the log has one.
 pub fn start_event(events: &[Record]) -> Option<&RunStarted> {
     events.iter().find_map(|record| match &record.event {
-        RunEvent::RunStarted(started) => Some(started),
+        Event::RunStarted(started) => Some(&**started),
         _ => None,
     })
 }

@@ -33,9 +33,8 @@ use crate::{
         run::{Claim, Run},
         status::for_run::RunStatus,
     },
-    event::Intent,
     logic::{
-        record::Entry,
+        record::{Event, Intent},
         run_view::{cluster::ClusterState, history::History},
     },
     pki::{Authority, describe::issuer},
@@ -98,7 +97,7 @@ pub(crate) fn run_loop(
     first: &RunConfig,
     connector: Option<&SshConnector>,
     origin: Origin<'_>,
-    mut preface: Vec<Entry>,
+    mut preface: Vec<Event>,
 ) -> Result<NextAction> {
     let mut config = RunConfig { keep_open: true, ..first.clone() };
     let mut loaded = loaded.clone();
@@ -225,7 +224,7 @@ fn run_once(
     mut config: RunConfig,
     session: Session<'_>,
     shared_log: &mut Option<RunLog>,
-    preface: Vec<Entry>,
+    preface: Vec<Event>,
 ) -> Result<terminal::Outcome> {
     let Session { login, back, edits, opens_drill, is_unattended, .. } = session;
     let now = Timestamp::now();

@@ -15,9 +15,11 @@ pub(crate) mod wrap;
 use std::io::{self, Write};
 
 use self::outage::{Outage, Report};
-use crate::{
-    event::{Ended, RunEvent, Severity, state::Link},
-    logic::{record::Record, run_view::RunView, status::Status},
+use crate::logic::{
+    findings::Severity,
+    record::{Ended, Event, Record},
+    run_view::{RunView, node::Link},
+    status::Status,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,7 +105,7 @@ impl<W: Write> Reporter<W> {
 
         let lines = self.format(event, begins_change);
         let found = match &event.event {
-            RunEvent::Found { finding } => Some(self.state.diagnosis(finding)),
+            Event::Found { finding } => Some(finding.diagnosis.clone()),
             _ => None,
         };
         if !lines.is_empty() {
@@ -125,9 +127,7 @@ impl<W: Write> Reporter<W> {
 
         match (self.options.verbosity, &event.event) {
             // Print blocking findings even with `--quiet`.
-            (Verbosity::Quiet, RunEvent::Found { finding })
-                if finding.severity == Severity::Stop =>
-            {
+            (Verbosity::Quiet, Event::Found { finding }) if finding.severity == Severity::Stop => {
                 lines::format_finding(finding, paint)
             }
             (Verbosity::Quiet, _) => Vec::new(),

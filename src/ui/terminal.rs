@@ -43,9 +43,8 @@ pub use self::{
 };
 use self::{effects::EffectRunner, services::set_capabilities};
 use crate::{
-    event::Ended,
     logic::{
-        record::Record,
+        record::{Ended, Record},
         run_view::{cluster::ClusterState, history::History},
         steps::Request,
     },

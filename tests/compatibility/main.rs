@@ -1,6 +1,5 @@
 //! What older versions stored still opens. `tests/fixtures/README.md` lists the samples.
 
-mod enums;
 #[path = "../shared/isolation.rs"]
 mod isolation;
 mod stored;

@@ -23,13 +23,13 @@ use std::{
 
 use crossterm::event::KeyCode;
 use quorate::{
-    event::RunState,
+    logic::{
+        record::{Event, FORMAT},
+        run_view::RunView,
+    },
     runtime::{
         backup::Metadata,
-        history::{
-            migrate::{self, member::upgrade_status},
-            run_log_reader::parse_event,
-        },
+        history::{migrate, run_log_reader::parse_log},
     },
     ui::screen::{
         Context, Model, Msg, PageId, update, view,
@@ -109,21 +109,43 @@ fn says_all(new: &Value, old: &Value) -> bool {
     }
 }
 
-/// A run log, every line of it read and none of its fields lost.
-fn folded(log: &Path) -> RunState {
-    let mut state = RunState::default();
-    for line in text(log).lines() {
-        let record = parse_event(line).unwrap();
-        let mut old: Value = serde_json::from_str(line).unwrap();
-        assert!(!record.is_unknown(), "{line}");
-
-        // A poll's readings have moved into its answers.
-        if old["detail"]["is"] == "status_polled" {
-            upgrade_status(&mut old["detail"]);
+/// The numbers, strings and `true`s in `value`, apart from the names of its objects.
+fn leaves(value: &Value) -> Vec<&Value> {
+    match value {
+        Value::Object(fields) => {
+            fields.iter().filter(|(key, _)| *key != "is").flat_map(|(_, v)| leaves(v)).collect()
         }
-        let new = serde_json::to_value(&record).unwrap();
-        assert!(says_all(&new, &old), "{line}\nis read as\n{new}");
-        state.apply(record.ms, &record.event);
+        Value::Array(items) => items.iter().flat_map(leaves).collect(),
+        Value::Null | Value::Bool(false) => Vec::new(),
+        leaf => vec![leaf],
+    }
+}
+
+/// A run log in format 1, every line of it read and none of its facts lost.
+fn folded(log: &Path) -> RunView {
+    let records = parse_log(&text(log));
+    for line in text(log).lines() {
+        let mut old: Value = serde_json::from_str(line).unwrap();
+        let same_time = records.iter().filter(|record| old["ms"] == record.ms);
+        let new: Vec<_> = same_time.map(|new| serde_json::to_value(&new.event).unwrap()).collect();
+
+        if old["event"]["is"] == "run_started" {
+            old["event"]["format"] = FORMAT.into();
+        }
+        let is_exercise = old["event"]["task"].as_str().is_some_and(|id| id.starts_with("drill."));
+        let is_invented =
+            old["event"]["is"] == "unknown" || (old["event"]["is"] == "task_undone" && is_exercise);
+        assert!(is_invented || new.iter().any(|new| says_all(new, &old["event"])), "{line}");
+
+        let facts: Vec<_> = new.iter().flat_map(leaves).collect();
+        let lost = leaves(&old["detail"]).into_iter().find(|fact| !facts.contains(fact));
+        assert_eq!(lost, None, "{line}");
+    }
+
+    let mut state = RunView::default();
+    for record in &records {
+        assert_ne!(record.event, Event::Unknown, "at {} ms", record.ms);
+        state.apply(record);
     }
     state
 }

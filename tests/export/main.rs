@@ -29,7 +29,7 @@ use quorate::{
     runtime::history::{
         chapters::Chapter,
         narration::Narration,
-        run_log_reader::{self, parse_event},
+        run_log_reader::{self},
     },
     ui::export::frames::{RenderOptions, render_picture},
 };
@@ -72,7 +72,7 @@ fn read(path: &Path) -> String {
 
 fn events(log: &str) -> Vec<Record> {
     let lines = read(&root().join(log));
-    lines.lines().map(|line| parse_event(line).expect("an event")).collect()
+    lines.lines().map(|line| serde_json::from_str(line).expect("an event")).collect()
 }
 
 /// Returns a frame's rows as text, without trailing spaces.
@@ -218,7 +218,7 @@ fn a_broken_pipe_is_not_an_error() {
 fn redacted_names_appear_nowhere() {
     let mut names = ["icc-etcd", "198.18."].map(str::to_owned).to_vec();
     for log in [HEALTHY, DETAILS, "assets/demo/run.ndjson"] {
-        if let quorate::event::RunEvent::RunStarted(started) = &events(log)[0].event {
+        if let quorate::logic::record::Event::RunStarted(started) = &events(log)[0].event {
             names.push(started.cluster_id.to_string());
             names.extend(started.members.iter().map(|m| m.id.to_string()));
         }

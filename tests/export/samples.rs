@@ -4,15 +4,12 @@ use std::{convert::Infallible, fs, path::Path};
 
 use quorate::{
     cluster::Identity,
-    event::RunEvent,
     logic::{
         machine_kind::MachineKind,
-        record::{Detail, Record},
-        steps::OperationKind,
+        record::{Event, Record},
         student::Student,
         training::course::Course,
     },
-    runtime::history::run_log_reader::parse_event,
     ui::export::frames::{RenderOptions, render_frames},
 };
 
@@ -35,7 +32,7 @@ pub(crate) fn report(
     let log = include_str!("../fixtures/screens/by-hand.ndjson");
     let (first, rest) = log.split_once('\n').expect("a run");
     let mut first: Record = serde_json::from_str(first).expect("a record");
-    let RunEvent::RunStarted(started) = &mut first.event else { unreachable!("a log's start") };
+    let Event::RunStarted(started) = &mut first.event else { unreachable!("a log's start") };
     started.token = Some(token.clone());
     started.practice = student.is_some();
     let addresses = started.members.iter().map(|member| (member.name.clone(), member.address));
@@ -45,17 +42,9 @@ pub(crate) fn report(
         started.members.iter().map(|m| (m.id.to_string(), identity.members[&m.name].to_string())),
     );
 
-    let (kind, student) = (OperationKind::Apply, student.map(Student::to_string));
     let machines = if student.is_some() { MachineKind::Practice } else { MachineKind::Lab };
-    let course = Some(Box::new(course.syllabus_on(machines)));
-    first.detail = Some(Box::new(Detail::Operation {
-        kind,
-        installs_release: false,
-        is_for_kubeadm: false,
-        student,
-        course,
-        argument: None,
-    }));
+    started.course = Some(course.syllabus_on(machines));
+    started.student = student.map(Student::to_string);
 
     let log = format!("{}\n{}", serde_json::to_string(&first).expect("JSON"), edit(rest));
     let file = tempfile::NamedTempFile::new().expect("a file");
@@ -83,9 +72,10 @@ pub(crate) fn write_three_hundred_reports(class: &Path) {
 /// A healthy run that ends with 100,000 output events in ten seconds.
 pub(crate) fn flooded_run() -> Vec<Record> {
     let lines = include_str!("../fixtures/screens/healthy.ndjson").lines();
-    let mut events: Vec<Record> = lines.map(|line| parse_event(line).expect("an event")).collect();
+    let mut events: Vec<Record> =
+        lines.map(|line| serde_json::from_str(line).expect("an event")).collect();
     let end = events.pop().expect("an end");
-    let output = events.iter().find(|record| matches!(record.event, RunEvent::Output { .. }));
+    let output = events.iter().find(|record| matches!(record.event, Event::Output { .. }));
     let output = output.expect("output").clone();
 
     events.extend((0..100_000).map(|nth| Record { ms: end.ms + nth / 10, ..output.clone() }));

@@ -25,9 +25,11 @@ use std::{
 
 use crossterm::event::KeyCode;
 use quorate::{
-    event::{RunEvent, Step},
-    logic::record::Record,
-    runtime::{history::run_log_reader::parse_event, ssh::prompt::Prompt},
+    logic::{
+        record::{Event, Record},
+        script::Step,
+    },
+    runtime::ssh::prompt::Prompt,
     ui::{
         export::svg,
         screen::{
@@ -57,7 +59,7 @@ fn parse_once(log: &str) -> Arc<[Record]> {
         return Arc::clone(records);
     }
 
-    let parse = |line| parse_event(line).expect("an event of a run");
+    let parse = |line| serde_json::from_str(line).expect("an event of a run");
     let records = log.lines().map(parse).collect();
     LOGS.lock().expect("the logs").insert(log.to_owned(), Arc::clone(&records));
     records
@@ -76,7 +78,7 @@ fn play(log: &str, keys: &[(u64, &[KeyCode])], ms: u64) -> Model {
         while let Some((_, pressed)) = keys.next_if(|(at, _)| *at < record.ms) {
             pressed.iter().for_each(|code| key(&mut model, *code));
         }
-        if let RunEvent::RunStarted(started) = &record.event
+        if let Event::RunStarted(started) = &record.event
             && started.practice
         {
             model.mode = RunMode::Practice;

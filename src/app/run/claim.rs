@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::{
     app::{FailedTo, Result, cluster_file::LoadedCluster, launch::LaunchError},
-    logic::record::Entry,
+    logic::record::Event,
     runtime::{
         engine::RunConfig,
         history::{
@@ -52,7 +52,7 @@ impl Claim {
     }
 
     /// Begins the run's log with what the user did before the run, in the wizard.
-    pub(crate) fn with_preface(self, preface: Vec<Entry>) -> Self {
+    pub(crate) fn with_preface(self, preface: Vec<Event>) -> Self {
         Self { log: self.log.with_preface(preface), ..self }
     }
 

@@ -3,7 +3,10 @@
 //! In a folder without certificates, the run starts with a new CA in memory. The cluster may turn
 //! out to have TLS already, such as when a colleague has begun the move from another folder.
 
-use crate::{app::edits::PendingEdits, event::RunEvent, logic::findings::FindingId};
+use crate::{
+    app::edits::PendingEdits,
+    logic::{findings::FindingId, record::Event},
+};
 
 /// A cluster's first CA, which is pending until the plan shows whether the nodes get it.
 pub(super) struct FirstCa {
@@ -17,13 +20,13 @@ impl FirstCa {
     }
 
     /// Has to see each event before the front end can answer it.
-    pub(super) fn observe(&mut self, event: &RunEvent) {
+    pub(super) fn observe(&mut self, event: &Event) {
         match event {
-            RunEvent::Found { finding } => {
+            Event::Found { finding } => {
                 self.is_needed |=
                     finding.id == FindingId::TlsOutage || finding.id == FindingId::ClientsNeedNewCa;
             }
-            RunEvent::Ready | RunEvent::Judged { .. } if !self.is_needed => self.edits.discard(),
+            Event::Ready | Event::Judged { .. } if !self.is_needed => self.edits.discard(),
             _ => {}
         }
     }

@@ -19,7 +19,7 @@ use crate::{
         plain_run::{load_cluster, plain_connector, run_engine},
         stream,
     },
-    event::Intent,
+    logic::record::Intent,
     ui::plain::Reporter,
 };
 

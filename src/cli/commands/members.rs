@@ -13,8 +13,10 @@ use crate::{
         plain_run::{load_cluster, plain_connector, run_engine},
         stream,
     },
-    event::{Ended, Intent},
-    logic::run_view::verdict::RunVerdict,
+    logic::{
+        record::{Ended, Intent},
+        run_view::verdict::RunVerdict,
+    },
     ui::plain::{
         OutputOptions, Reporter, Verbosity,
         lines::{Paint, format_finding},

@@ -19,8 +19,7 @@ use crate::{
         args::GlobalArgs,
         output::{terminal_table, terminal_width},
     },
-    event::{Ended, RunEvent},
-    logic::record::Record,
+    logic::record::{Ended, Event, Record},
     runtime::history::{
         chapters::{Chapter, index_at},
         excerpt::{Excerpt, split_poster},
@@ -205,7 +204,7 @@ impl<'a> PlainPlayer<'a> {
     }
 
     fn play(&mut self, mut record: Record) -> Result<()> {
-        let is_start = matches!(record.event, RunEvent::RunStarted(_));
+        let is_start = matches!(record.event, Event::RunStarted(_));
         // As text, each run has its own summary and its own clock.
         if is_start
             && !self.is_json

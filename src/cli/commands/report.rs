@@ -17,14 +17,13 @@ use crate::{
         report_file,
         submissions::{self, Listing, Submission},
     },
-    base::sanitize,
+    base::{sanitize, words::count},
     cli::{
         args::GlobalArgs,
         error::usage_error,
         output::{print_note, terminal_width},
         stream,
     },
-    event::words::count,
     logic::{record::Record, student::Student},
     runtime::history::runs,
     ui::{

@@ -18,8 +18,7 @@ use crate::{
         stream,
     },
     cluster::ClusterName,
-    event::Intent,
-    logic::steps::Operation,
+    logic::{record::Intent, steps::Operation},
     ui::plain::ask,
 };
 

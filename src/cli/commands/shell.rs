@@ -23,9 +23,9 @@ use crate::{
         stream,
     },
     cluster::{Member, MemberName},
-    event::Step,
     logic::{
         diagnose::common_mistakes,
+        script::Step,
         steps::verify,
         training::{
             checklist::checklist_item,

@@ -6,8 +6,8 @@ use itertools::Itertools;
 
 use super::{Client, Connection, Expiry, follow_up::FollowUp, profile::Api};
 use crate::{
+    base::words::{all, list},
     cluster::{EtcdVersion, MemberName, kubeadm, releases::Feature},
-    event::words::{all, list},
     logic::{
         findings::{Key, found, values},
         survey::gateway_user::delete_commands,

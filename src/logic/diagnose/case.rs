@@ -17,17 +17,17 @@ use super::{
     unit,
 };
 use crate::{
+    base::words::list,
     cluster::{Cluster, MemberName},
-    event::{
-        Step, TaskId, TaskOutcome,
-        state::{Link, NodeState},
-        words::list,
-    },
     logic::{
         findings::{Detected, Diagnosis, FindingId, Key, Source, Variant, found, values},
         plan::{ChangeKind, Plan},
-        run_view::RunView,
-        script::task_name,
+        record::TaskOutcome,
+        run_view::{
+            RunView,
+            node::{Link, NodeState},
+        },
+        script::{Step, TaskId, task_name},
         steps::verify::measurement::{FailedRequest, Measurements},
         survey::{Facts, MemberAnswer},
     },

@@ -8,10 +8,9 @@ use itertools::Itertools;
 use super::LAST_START_LOG;
 use crate::{
     cluster::{Address, Cluster, Member},
-    event::Step,
     logic::{
         findings::{self, Diagnosis, FindingId, Has, Key, Values, Wording, placeholder, values},
-        script::{Script, layout::KEY},
+        script::{Script, Step, layout::KEY},
         steps::configure::env_file,
     },
 };

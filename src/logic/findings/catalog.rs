@@ -14,7 +14,7 @@ use super::{
     match_order::MATCH_ORDER,
     pattern,
 };
-use crate::event::Severity;
+use crate::logic::findings::Severity;
 
 /// A catalog entry. Its messages may contain `{captures}`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -349,8 +349,7 @@ pub(crate) mod tests {
     use super::*;
     use crate::{
         cluster::MemberName,
-        event::Finding,
-        logic::findings::{Diagnosis, FindingId, Key, Wording, found, values},
+        logic::findings::{Diagnosis, Finding, FindingId, Key, Wording, found, values},
     };
 
     /// If set, every letter of every sentence is replaced. The placeholders stay.

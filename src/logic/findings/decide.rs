@@ -28,7 +28,7 @@ use super::{
     Diagnosis, Level,
     catalog::{self, Command, Scope, Stage},
 };
-use crate::event::Severity;
+use crate::logic::findings::Severity;
 
 /// When findings are reported, with the facts that the rules for that moment need.
 #[derive(Clone, Copy, Debug)]

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::{Finding, Severity},
+    logic::findings::{Finding, Severity},
 };
 
 /// The value that names the cluster in a command.
@@ -130,12 +130,6 @@ impl Diagnosis {
             step_values: Vec::new(),
             wording,
         }
-    }
-
-    /// The diagnosis of a `finding` from a log that has none.
-    pub fn logged(finding: &Finding, key: &str, values: Vec<(String, String)>) -> Self {
-        let diagnosis = Self::new(key, finding.node.as_ref(), values, Wording::Report);
-        Self { severity: finding.severity, ..diagnosis }
     }
 
     /// The catalog ID, as `quorate explain` takes it.
@@ -344,6 +338,8 @@ impl Diagnosis {
             cause = std::mem::replace(&mut says, effect.finding().says);
         }
 
+        let local_headline =
+            Some(self.local_headline()).filter(|local| self.effect.is_none() && *local != says);
         Finding {
             id: self.id().to_owned(),
             node: self.node.clone(),
@@ -352,6 +348,8 @@ impl Diagnosis {
             cause,
             evidence: self.evidence.clone(),
             remedy,
+            local_headline,
+            diagnosis: self.clone(),
         }
     }
 

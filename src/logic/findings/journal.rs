@@ -131,7 +131,7 @@ pub fn message(line: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::event::Finding;
+    use crate::logic::findings::Finding;
 
     fn journal(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
         super::journal(node, lines).iter().map(Diagnosis::finding).collect()

@@ -108,7 +108,7 @@ impl<V> Clone for Key<V> {
 
 impl<V> Copy for Key<V> {}
 
-/// A public [`Finding`](crate::event::Finding) has its ID as text.
+/// A public [`Finding`](crate::logic::findings::Finding) has its ID as text.
 impl PartialEq<FindingId> for String {
     fn eq(&self, id: &FindingId) -> bool {
         self == id.as_str()

@@ -7,7 +7,7 @@
 use std::net::SocketAddr;
 
 use super::{Diagnosis, Key, Tag, Values, found, scan_terminal, values};
-use crate::event::MemberPlan;
+use crate::cluster::MemberPlan;
 
 /// How apt, coreutils and systemctl refuse a user without root.
 const REFUSALS: [&str; 4] = [

@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 
 use crate::{
     cluster::{Address, Cluster, Member, MemberName, PEER_PORT},
-    event::{Step, observation::KnownMember},
     logic::{
         plan::{Change, ChangeKind},
-        script::{Script, Task, task_name},
+        script::{Script, Step, Task, task_name},
         steps::{Assignment, NodeContext, SurveyedNode, configure::env_file},
-        survey::{CONNECT, Facts},
+        survey::{CONNECT, Facts, observation::KnownMember},
     },
 };
 

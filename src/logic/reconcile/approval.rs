@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::differences::corrective_action;
 use crate::{
     cluster::{Cluster, MemberName},
-    event::TaskId,
     logic::{
         plan::{Action, ChangeKind, NodeIndex, Plan},
+        script::TaskId,
         steps::SurveyedNode,
         survey::Facts,
     },

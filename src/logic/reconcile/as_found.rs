@@ -2,11 +2,11 @@
 
 use super::{Assessment, Inputs};
 use crate::{
-    cluster::Identity,
-    event::{Intent, MemberPlan, Observation},
+    cluster::{Identity, MemberPlan},
     logic::{
         connect::members_ca::MembersCa,
         plan::{CertificateState, ChangeKind, Plan, Trust},
+        record::{Intent, Observation},
         steps::Operation,
         survey::{Facts, facts::Tls},
     },

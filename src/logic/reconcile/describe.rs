@@ -9,7 +9,6 @@ use super::{
 };
 use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName, file::flag_name},
-    event::observation::KnownMember,
     logic::{
         findings::{Diagnosis, Findings, Key, Occasion, decide, found, values},
         plan::{
@@ -18,7 +17,7 @@ use crate::{
         },
         record::change::{Cost, Difference, PlannedChange, Subject},
         steps::{SurveyedNode, backup::v2::V2Api, configure::kept, private_keys},
-        survey::Facts,
+        survey::{Facts, observation::KnownMember},
     },
 };
 

@@ -9,11 +9,10 @@ use crate::{
     cluster::{
         Address, Cluster, EtcdVersion, Member, MemberName, backup::BackupPolicy, file::flag_name,
     },
-    event::{Step, TaskId, observation::KnownMember},
     logic::{
         plan::Action,
         record::change::{Cost, Difference, Subject},
-        script::task_name,
+        script::{Step, TaskId, task_name},
         steps::{
             ExistingCluster, NodeInputs, Role, SurveyedNode,
             configure::{client_address, env_file},
@@ -21,6 +20,7 @@ use crate::{
         survey::{
             Facts,
             facts::{Replacement, Tls},
+            observation::KnownMember,
             records::InstalledSchedule,
             settings,
         },

@@ -10,14 +10,16 @@ use std::{
 
 use crate::{
     cluster::{Address, Cluster, ClusterId, Identity, Member, MemberId, MemberName, quorum},
-    event::{observation::KnownMember, table::predicted},
     logic::{
         plan::{Change, ChangeKind, Plan},
+        run_view::table::predicted,
         steps::{
             ExistingCluster, Role, SurveyedNode,
             configure::{env_file, kept},
         },
-        survey::{Facts, MemberAnswer, facts::Data, records::RestoreRecord},
+        survey::{
+            Facts, MemberAnswer, facts::Data, observation::KnownMember, records::RestoreRecord,
+        },
     },
 };
 

@@ -14,11 +14,8 @@ use super::{
     restore, start_over, succession, unfinished,
 };
 use crate::{
+    base::words::{count, list},
     cluster::{Cluster, EtcdVersion, Member, MemberName, quorum, releases::Feature, url::host_of},
-    event::{
-        observation::KnownMember,
-        words::{count, list},
-    },
     logic::{
         findings::{
             Command, Diagnosis, Fix, Key, Obstacle, Occasion, Preflight, found, values, warning,
@@ -30,7 +27,7 @@ use crate::{
         record::change::Difference,
         script::{layout::BACKUP_AFTER, quote},
         steps::{ExistingCluster, Role, SurveyedNode, verify::measurement::unstarted_learner},
-        survey::{Facts, facts::Tls},
+        survey::{Facts, facts::Tls, observation::KnownMember},
     },
 };
 

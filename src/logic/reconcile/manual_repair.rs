@@ -14,8 +14,8 @@ use itertools::Itertools;
 
 use self::cause::Cause;
 use crate::{
+    base::words::list,
     cluster::{MemberId, MemberName, url::host_of},
-    event::{observation::KnownMember, words::list},
     logic::{
         findings::{Diagnosis, Key, found, journal, values},
         plan::CertificateState,
@@ -24,7 +24,7 @@ use crate::{
             SurveyedNode,
             quota::{QUOTA_VARIABLE, parse_quota},
         },
-        survey::{Facts, MemberAnswer, service::Service},
+        survey::{Facts, MemberAnswer, observation::KnownMember, service::Service},
     },
 };
 

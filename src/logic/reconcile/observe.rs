@@ -9,7 +9,6 @@ use super::{
 };
 use crate::{
     cluster::{Address, Cluster, ClusterId, Digest, Identity, Member, MemberId, MemberName},
-    event::{Step, TaskId, observation::KnownMember},
     logic::{
         findings::{self, Diagnosis, FindingId, Key, values, warning},
         plan::{
@@ -19,7 +18,7 @@ use crate::{
             Unit, placeholder_id,
         },
         record::change::Difference,
-        script::task_name,
+        script::{Step, TaskId, task_name},
         steps::{
             ExistingCluster, NodeInputs, Operation, OperationKind, Role, SurveyedNode,
             configure::env_file,
@@ -28,7 +27,10 @@ use crate::{
             request::Defragment,
             start_over::has_token,
         },
-        survey::{Answer, Facts, MemberAnswer, facts::Data, records::RestoreRecord},
+        survey::{
+            Answer, Facts, MemberAnswer, facts::Data, observation::KnownMember,
+            records::RestoreRecord,
+        },
     },
 };
 

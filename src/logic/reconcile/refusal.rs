@@ -3,8 +3,8 @@
 use std::fmt::Display;
 
 use crate::{
+    base::words::count,
     cluster::{Cluster, EtcdVersion, MemberId, MemberName},
-    event::words::count,
     logic::{
         findings::{Diagnosis, Key, found, values},
         plan::{NodeIndex, Reason},

@@ -6,10 +6,9 @@ use std::time::Duration;
 use super::restart_member;
 use crate::{
     cluster::{Digest, etcd::variable},
-    event::Step,
     logic::{
         script::{
-            Script, ScriptBuilder, Task,
+            Script, ScriptBuilder, Step, Task,
             layout::{self, STATE_DIR},
             task_name,
         },

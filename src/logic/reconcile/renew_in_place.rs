@@ -6,10 +6,9 @@ use itertools::Itertools;
 
 use crate::{
     cluster::Digest,
-    event::Step,
     logic::{
         plan::Trust,
-        script::{Script, ScriptBuilder, Task, here_doc, quote, task_name},
+        script::{Script, ScriptBuilder, Step, Task, here_doc, quote, task_name},
         steps::{
             NodeContext,
             files::{DURABLE, probe_content},

@@ -8,11 +8,10 @@ use itertools::Itertools;
 use super::takeover;
 use crate::{
     cluster::{Digest, releases::Feature},
-    event::Step,
     logic::{
         plan::{CaStage, ChangeKind},
         script::{
-            Script, ScriptBuilder, Task,
+            Script, ScriptBuilder, Step, Task, Transition,
             layout::{self, CA, CERT, CLIENT_CA, KEY, LOCAL_UNIT_PATH, STATE_DIR},
             task_name,
         },
@@ -134,6 +133,7 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
     let probe = switch_probe(assignment, node).build();
     let title = "Restart etcd, and roll back unless it serves";
     Task::new(Step::Start, task_name::STARTED, title, probe, change)
+        .with_transition(Transition::Starting)
         .with_caption("systemctl restart etcd")
 }
 

@@ -6,11 +6,10 @@ use itertools::Itertools;
 
 use super::{Assessment, Inputs, observe::Observer};
 use crate::{
-    base::units::age,
+    base::{units::age, words::list},
     cluster::{
         Address, Cluster, ClusterId, EtcdVersion, Identity, Member, MemberId, MemberName, url::Url,
     },
-    event::{observation::KnownMember, words::list},
     logic::{
         connect::profile::Api,
         findings::{Diagnosis, Fix, Key, found, values},
@@ -25,7 +24,7 @@ use crate::{
             },
             quota::quota_bytes,
         },
-        survey::{Facts, records::RestoreRecord},
+        survey::{Facts, observation::KnownMember, records::RestoreRecord},
     },
 };
 

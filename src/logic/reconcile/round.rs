@@ -9,7 +9,6 @@ use super::{
 };
 use crate::{
     cluster::{Address, Cluster, ClusterId, Member, MemberId, MemberName},
-    event::observation::KnownMember,
     logic::{
         plan::{Action, CaStage, Change, ChangeKind, Round, Scope},
         script::Task,
@@ -18,7 +17,7 @@ use crate::{
             members::{self, Host, departure},
             private_keys,
         },
-        survey::{Facts, records::Departure},
+        survey::{Facts, observation::KnownMember, records::Departure},
     },
 };
 

@@ -5,10 +5,10 @@ use itertools::Itertools;
 use super::{existing::responding_members, observe::Observer};
 use crate::{
     cluster::{MemberId, MemberName},
-    event::observation::KnownMember,
     logic::{
         findings::{Diagnosis, Key, found, values},
         steps::Role,
+        survey::observation::KnownMember,
     },
 };
 

@@ -1,29 +1,26 @@
 //! The tasks of each planned action. Only these tasks ever change an existing cluster.
 
 use super::{address, rehearsal, renew_in_place, restart_member, takeover, tls_move};
-use crate::{
-    event::Step,
-    logic::{
-        plan::{Action, CaStage, Change, ChangeKind},
-        script::{
-            Task,
-            layout::{CA, CERT, CLIENT_CA, KEY, ROOT_USER_CERT},
-            task_name,
-        },
-        steps::{
-            Assignment, NodeContext, NodeInputs, applied,
-            assignment::step_of,
-            backup::{restore, save, schedule},
-            certificates,
-            configure::{self, data_dir, etcdctl_profile},
-            defragment, firewall,
-            install::{self, tarball},
-            members::departure,
-            recover, start,
-            start_over::Teardown,
-        },
-        survey::Facts,
+use crate::logic::{
+    plan::{Action, CaStage, Change, ChangeKind},
+    script::{
+        Step, Task,
+        layout::{CA, CERT, CLIENT_CA, KEY, ROOT_USER_CERT},
+        task_name,
     },
+    steps::{
+        Assignment, NodeContext, NodeInputs, applied,
+        assignment::step_of,
+        backup::{restore, save, schedule},
+        certificates,
+        configure::{self, data_dir, etcdctl_profile},
+        defragment, firewall,
+        install::{self, tarball},
+        members::departure,
+        recover, start,
+        start_over::Teardown,
+    },
+    survey::Facts,
 };
 
 /// A node's tasks in one step of a round.

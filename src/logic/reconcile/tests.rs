@@ -12,9 +12,8 @@ use std::collections::BTreeSet;
 use super::*;
 use crate::{
     cluster::{EtcdVersion, Identity, Member, MemberId, Release, file::tests::lab},
-    event::Severity,
     logic::{
-        findings::{Command, Diagnosis, Source, decide},
+        findings::{Command, Diagnosis, Severity, Source, decide},
         plan::{Access, CertificateState, ChangeKind, Reason, Trust},
         script::layout,
         steps::{Consents, members::placeholder_url},

@@ -9,18 +9,15 @@ use std::time::Duration;
 use itertools::Itertools;
 
 use super::{restart_member, takeover};
-use crate::{
-    event::Step,
-    logic::{
-        script::{Relay, Script, ScriptBuilder, Task, layout::STATE_DIR, task_name},
-        steps::{
-            Assignment, NodeContext,
-            backup::{compare, save, shell},
-            start::restart_guard,
-            switch::file_functions,
-        },
-        survey::{TLS_PROGRESS, inspect, process},
+use crate::logic::{
+    script::{Relay, Script, ScriptBuilder, Step, Task, Transition, layout::STATE_DIR, task_name},
+    steps::{
+        Assignment, NodeContext,
+        backup::{compare, save, shell},
+        start::restart_guard,
+        switch::file_functions,
     },
+    survey::{TLS_PROGRESS, inspect, process},
 };
 
 /// Precedes the reason in the output of a failed script.
@@ -61,6 +58,7 @@ pub(super) fn stop_old(assignment: &Assignment, node: &NodeContext<'_>) -> Task 
     let change = call(assignment, node, "stop_old");
     let title = "Stop etcd, and record its last revision";
     Task::new(Step::Configure, task_name::STOP_OLD, title, probe, change)
+        .with_transition(Transition::Stopping)
 }
 
 pub(super) fn fetch_data(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
@@ -87,12 +85,14 @@ pub(super) fn exchange(assignment: &Assignment, node: &NodeContext<'_>) -> Task 
     let change = call(assignment, node, "exchange_unchanged");
     let title = "Exchange the old data, unit and files for the new ones";
     Task::new(Step::Configure, task_name::REPLACE_DATA, title, probe, change)
+        .with_transition(Transition::Stopping)
 }
 
 pub(super) fn start_new(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
     let probe = probe("systemctl is-active -q etcd", "etcd is not running");
     let change = call(assignment, node, "start_new");
     Task::new(Step::Start, task_name::START_NEW, "Start etcd with TLS", probe, change)
+        .with_transition(Transition::Starting)
 }
 
 pub(super) fn halt_new(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
@@ -101,6 +101,7 @@ pub(super) fn halt_new(assignment: &Assignment, node: &NodeContext<'_>) -> Task 
     let change = call(assignment, node, "halt_new");
     let title = "Stop the new etcd, and record whether it has stored a write";
     Task::new(Step::Configure, task_name::HALT_NEW, title, probe, change)
+        .with_transition(Transition::Stopping)
 }
 
 pub(super) fn roll_back(assignment: &Assignment, node: &NodeContext<'_>) -> Task {

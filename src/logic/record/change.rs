@@ -5,14 +5,10 @@ use std::{collections::BTreeMap, fmt};
 use itertools::Itertools;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-pub use crate::event::changes::{Voter, VoterStatus};
 use crate::{
+    base::words::{count, list},
     cluster::{MemberId, MemberName, secret_setting},
-    event::{
-        TaskId,
-        words::{count, list},
-    },
-    logic::survey::facts::Expiries,
+    logic::{script::TaskId, survey::facts::Expiries},
 };
 
 /// One numbered step of the plan.
@@ -32,6 +28,24 @@ pub struct PlannedChange {
     pub removed_id: Option<MemberId>,
 }
 
+/// A member that counts toward the quorum.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Voter {
+    pub name: MemberName,
+    pub status: VoterStatus,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum VoterStatus {
+    Serving,
+    /// etcd runs, but answers no consistent read.
+    Waiting,
+    Starting,
+    Restarting,
+    Down,
+}
+
 /// One way in which a member differs from the cluster file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self")]
@@ -42,12 +56,12 @@ pub struct Difference {
     pub old: Option<String>,
     /// The value that the cluster file asks for. `None` if the value is removed, or there is none.
     pub new: Option<String>,
-    /// `None` in older logs.
+    /// `None` if it is not known, so that no report claims that the change was free.
     pub cost: Option<Cost>,
     /// The nodes with this difference. Empty if all nodes of the change have it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub only_on: Vec<MemberName>,
-    /// Set if the values are fingerprints, except in older logs.
+    /// Set if the values are the fingerprints of certificates whose dates are known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expiries: Option<Expiries>,
 }
@@ -93,7 +107,7 @@ pub enum Subject {
     /// An entry of the member list. The values are its peer URL.
     Member,
     /// etcd and its backup timer on the machine of a member that leaves. The old value lists the
-    /// private keys that are deleted there, except in older logs.
+    /// private keys that are deleted there, if they are known.
     FormerMember,
     /// A firewall rule for ports 2379 and 2380. The values are its source.
     FirewallMember,
@@ -111,7 +125,7 @@ pub enum Subject {
     Task {
         task: TaskId,
     },
-    /// Anything from another version. In older logs, the old value is its description.
+    /// Anything else. The old value, if there is one, describes it.
     #[serde(other)]
     Other,
 }

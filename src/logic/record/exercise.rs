@@ -2,10 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Detail, Entry};
+use super::{Event, Hint};
 use crate::{
     cluster::MemberName,
-    event::{Hint, RunEvent, Step, TaskId},
+    logic::script::{Step, TaskId},
 };
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,10 +67,7 @@ impl ExerciseId {
         TaskId::new(Step::Drill, &format!("{kind}-{}", self.name))
     }
 
-    /// Logs `action` beside the public `event` that is closest to it.
-    pub fn entry(&self, node: &MemberName, action: ExerciseAction, event: RunEvent) -> Entry {
-        let exercise = self.clone();
-        let node = node.clone();
-        Entry::new(event, Detail::Exercise(ExerciseEvent { exercise, node, action }))
+    pub fn event(&self, node: &MemberName, action: ExerciseAction) -> Event {
+        Event::Exercise(ExerciseEvent { exercise: self.clone(), node: node.clone(), action })
     }
 }

@@ -2,7 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{cluster::MemberName, event::Step, logic::plan::ChangeKind};
+use crate::{
+    cluster::MemberName,
+    logic::{plan::ChangeKind, script::Step},
+};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "before", rename_all = "snake_case")]

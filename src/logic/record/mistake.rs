@@ -2,11 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Detail, Entry};
-use crate::{
-    cluster::MemberName,
-    event::{RunEvent, Step},
-};
+use super::Event;
+use crate::{cluster::MemberName, logic::script::Step};
 
 /// Something that the user did wrong. A task that is merely not done yet is no mistake.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,7 +12,7 @@ pub struct Mistake {
     pub work: Work,
     /// What was wrong, in one line and without the node's name. Untrusted: it can quote the node.
     pub reason: String,
-    /// The handout has this mistake, so it does not count. Up to version 0.6, all counted.
+    /// The handout has this mistake, so it does not count.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_in_handout: bool,
     /// What else the same edit has made wrong. A later visit can find one of these first.
@@ -58,8 +55,8 @@ pub enum Work {
     },
 }
 
-impl From<Mistake> for Entry {
+impl From<Mistake> for Event {
     fn from(mistake: Mistake) -> Self {
-        Self::new(RunEvent::Unknown, Detail::MistakeCaught(mistake))
+        Self::MistakeCaught(mistake)
     }
 }

@@ -3,8 +3,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Detail, Entry};
-use crate::event::{RunEvent, Step};
+use super::Event;
+use crate::logic::script::Step;
 
 /// Each event after the first is about the question that was asked last.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,8 +33,8 @@ pub struct ObservedAnswer {
     pub evidence: String,
 }
 
-impl From<PredictionEvent> for Entry {
+impl From<PredictionEvent> for Event {
     fn from(event: PredictionEvent) -> Self {
-        Self::new(RunEvent::Unknown, Detail::Prediction(event))
+        Self::Prediction(event)
     }
 }

@@ -6,11 +6,11 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    base::words::list,
     cluster::{
         EtcdVersion,
         releases::{Feature, RECOMMENDED},
     },
-    event::words::list,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,8 +1,23 @@
-//! What a recorded shell was opened for.
+//! A shell that the user has chosen to record.
 
 use serde::{Deserialize, Serialize};
 
-use crate::event::Step;
+use crate::{cluster::MemberName, logic::script::Step};
+
+/// The text in the shell. When the recording ends, one more screen has only the node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ShellScreen {
+    pub node: MemberName,
+    pub rows: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub purpose: Option<ShellPurpose>,
+    /// An editor or a pager runs.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_full_screen: bool,
+    /// The columns and rows of quorate's window.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub window: Option<(u16, u16)>,
+}
 
 /// Lets a replay draw the checklist above the shell.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,14 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{cluster::Digest, event::Step};
+use crate::{cluster::Digest, logic::script::Step};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Syllabus {
     pub title: String,
     /// The digest of the course's files. It does not depend on their encoding or line endings.
     pub digest: Digest,
-    /// The digest of only its requirements and checks; `None` in older logs.
+    /// The digest of only its requirements and checks. `None` if it is not known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub criteria: Option<Digest>,
     /// The report's questions, in their order.

@@ -1,6 +1,6 @@
 //! Renders the output of `quorate plan`: the tasks of each node, for the user to review.
 //!
-//! The member table is drawn by [`crate::event::table`].
+//! The member table is drawn by [`crate::logic::run_view::table`].
 
 mod files;
 pub mod review;
@@ -17,27 +17,24 @@ use crate::{
         Cluster, Digest, EtcdVersion, Identity, Member, MemberName, Release,
         application::Application, kubeadm, url_login,
     },
-    event::{
-        FileChange, Step, TaskPlan,
-        observation::KnownMember,
-        table::{member_table, predicted},
-    },
     logic::{
         findings::Findings,
         plan::{Change, ChangeKind, Plan, Round},
         reconcile::{self, Assessment, start_over::EarlierAttempt},
         record::{
+            FileChange,
             change::{Cost, Difference, PlannedChange, Subject},
             release_note::ReleaseNote,
         },
-        script::{Script, Task, task_name},
+        run_view::table::{member_table, predicted},
+        script::{Script, Step, Task, TaskPlan, task_name},
         steps::{
             ExistingCluster, NodeContext, NodeFiles, OperationKind, SurveyedNode,
             configure::client_address,
             install::{apt_cache, tarball},
             preflight, setup_tasks,
         },
-        survey::Facts,
+        survey::{Facts, observation::KnownMember},
     },
 };
 

@@ -16,10 +16,10 @@ use itertools::Itertools;
 use super::{plan_text::Basis, secret_settings};
 use crate::{
     cluster::{Cluster, Identity, Member, MemberName, backup::Backups, url_login::LOGIN_FILE},
-    event::Step,
     logic::{
         script::{
-            Script, ScriptBuilder, Task, Upload, fill, here_doc, quote, task_name, unlogged_sudo,
+            Script, ScriptBuilder, Step, Task, Upload, fill, here_doc, quote, task_name,
+            unlogged_sudo,
         },
         steps::{NodeContext, NodeFiles, SurveyedNode, setup_tasks},
     },

@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use crate::{
     cluster::MemberName,
-    event::{RunEvent, Step, TaskId, TaskPlan},
-    logic::script::{excerpt::main_command, task_name},
+    logic::{
+        record::{Event, UploadProgress},
+        script::{Step, TaskId, TaskPlan, excerpt::main_command, task_name},
+    },
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -24,8 +26,7 @@ pub struct Activity {
     pub task: TaskId,
     /// How many of the last lines in the node's log are this task's.
     pub output_lines: usize,
-    /// The bytes that an upload has sent, and its size.
-    pub upload: Option<(u64, u64)>,
+    pub upload: Option<UploadProgress>,
 }
 
 /// The lines that an output event adds to its node's log, with the note about those left out.
@@ -58,41 +59,35 @@ impl Activities {
         self.order.get(node)?.iter().position(|ended| ended == task)
     }
 
-    /// How many of etcd's settings the run writes on the node. `None` in older logs.
+    /// How many of etcd's settings the run writes on the node, once it has planned that step.
     pub fn settings(&self, node: &MemberName) -> Option<usize> {
         self.settings.get(node).copied()
     }
 
-    pub(super) fn set_tasks(
-        &mut self,
-        event: &RunEvent,
-        commands: &BTreeMap<String, String>,
-        settings: Option<usize>,
-    ) {
-        if let RunEvent::Planned { node, step, .. } = event {
-            self.commands.insert((node.clone(), *step), commands.clone());
-            if let Some(count) = settings {
-                self.settings.insert(node.clone(), count);
-            }
-        }
-    }
-
-    pub(super) fn apply(&mut self, event: &RunEvent) {
+    pub(super) fn apply(&mut self, event: &Event) {
         match event {
-            RunEvent::TaskEnded { node, task, .. } => {
+            Event::TaskEnded { node, task, .. } => {
                 let order = self.order.entry(node.clone()).or_default();
                 if !order.contains(task) {
                     order.push(task.clone());
                 }
             }
-            RunEvent::TaskStarted { node, task } => {
+            Event::TaskStarted { node, task } => {
                 let activity = Activity { task: task.clone(), output_lines: 0, upload: None };
                 self.current.insert(node.clone(), activity);
             }
-            RunEvent::Output { node, lines, left_out, .. } => {
+            Event::Output { node, lines, left_out, .. } => {
                 self.count_output(node, logged_lines(lines.len(), *left_out));
             }
-            RunEvent::Progress { node, .. } => self.set_upload(node, None),
+            Event::Progress { node, upload, .. } => {
+                if let Some(activity) = self.current.get_mut(node) {
+                    activity.upload = *upload;
+                }
+            }
+            Event::Planned { node, step, commands, mode: None, settings, .. } => {
+                self.commands.entry((node.clone(), *step)).or_default().extend(commands.clone());
+                self.settings.extend(settings.map(|count| (node.clone(), count)));
+            }
             _ => {}
         }
     }
@@ -100,12 +95,6 @@ impl Activities {
     pub(super) fn count_output(&mut self, node: &MemberName, line_count: usize) {
         if let Some(activity) = self.current.get_mut(node) {
             activity.output_lines += line_count;
-        }
-    }
-
-    pub(super) fn set_upload(&mut self, node: &MemberName, upload: Option<(u64, u64)>) {
-        if let Some(activity) = self.current.get_mut(node) {
-            activity.upload = upload;
         }
     }
 }

@@ -4,12 +4,10 @@ use super::{
     RunView,
     cluster::{ClusterHealth, MemberState},
 };
-use crate::{
-    event::{Ended, Intent},
-    logic::{
-        findings::Key,
-        status::{Health, Status},
-    },
+use crate::logic::{
+    findings::Key,
+    record::{Ended, Intent},
+    status::{Health, Status},
 };
 
 /// Covers only the polls that could tell the cluster's health.

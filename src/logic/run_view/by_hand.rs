@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use crate::{
     cluster::MemberName,
-    event::{Step, TaskId},
-    logic::record::mistake::Mistake,
+    logic::{
+        record::mistake::Mistake,
+        script::{Step, TaskId},
+    },
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -32,7 +34,7 @@ pub enum CommandsSeen {
 }
 
 impl WorkByHand {
-    /// `None` if the step's checklist was never open on this node, and in older logs.
+    /// `None` if the step's checklist was never open on this node, or the log does not tell.
     pub fn commands_seen(&self, node: &MemberName, step: Step) -> Option<CommandsSeen> {
         let asked = self.revealed.iter().filter(|(name, task)| name == node && task.step == step);
         Some(match (self.was_hidden.get(&(node.clone(), step))?, asked.count()) {

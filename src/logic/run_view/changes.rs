@@ -1,11 +1,14 @@
 //! The progress of the changes to an existing cluster, and the status of its voting members.
 
+use super::{node::NodeState, voting};
 use crate::{
     cluster::MemberName,
-    event::{RunEvent, RunState, Step, StepOutcome, TaskId, changes::voting},
     logic::{
-        record::change::{PlannedChange, Voter},
-        script::task_name,
+        record::{
+            Event, Observation, StepOutcome,
+            change::{PlannedChange, Voter},
+        },
+        script::{Step, TaskId, task_name},
     },
 };
 
@@ -13,8 +16,8 @@ use crate::{
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Changes {
     /// In the order in which they ran, or will run.
-    pub(super) rows: Vec<ChangeRow>,
-    pub(super) voters: Vec<Voter>,
+    rows: Vec<ChangeRow>,
+    voters: Vec<Voter>,
     phase: Phase,
     busy_node: Option<MemberName>,
     subject: Option<MemberName>,
@@ -41,7 +44,7 @@ pub enum ChangeStatus {
         since_ms: u64,
     },
     Done {
-        /// `None` in older logs.
+        /// `None` if the log has not seen the change begin.
         took_ms: Option<u64>,
     },
     /// The cluster matched its file without this change.
@@ -113,15 +116,22 @@ impl Changes {
         voting::describe_count(&self.voters)
     }
 
-    pub(super) fn apply(&mut self, run: &RunState, event: &RunEvent) {
+    pub(super) fn apply(&mut self, ms: u64, nodes: &[NodeState], event: &Event) {
         match event {
+            Event::Seen { what: Observation::Voters { voters } } => self.voters.clone_from(voters),
+            Event::Seen { what: Observation::Changes { remaining, finished, .. } } => {
+                self.update(ms, remaining, finished);
+            }
             _ if self.is_empty() => {}
-            RunEvent::Went => self.phase = Phase::Changing,
-            RunEvent::TaskStarted { node, task } => self.start_task(run, node, task),
-            RunEvent::StepEnded { node, step: Step::Start, outcome: StepOutcome::Done, .. } => {
+            Event::Went => self.phase = Phase::Changing,
+            Event::TaskStarted { node, task } => self.start_task(nodes, node, task),
+            Event::MemberTransition { node, transition } => {
+                voting::apply_transition(&mut self.voters, node, *transition);
+            }
+            Event::StepEnded { node, step: Step::Start, outcome: StepOutcome::Done, .. } => {
                 voting::finish_start(&mut self.voters, node);
             }
-            RunEvent::StepStarted { step: Step::Verify, .. } => {
+            Event::StepStarted { step: Step::Verify, .. } => {
                 self.phase = Phase::Verifying;
                 for row in self.rows.iter_mut().filter(|row| !row.is_finished()) {
                     row.status = ChangeStatus::Pending;
@@ -132,8 +142,7 @@ impl Changes {
     }
 
     /// A change that is no longer among the `remaining` ones has finished, or was not needed.
-    pub(super) fn update(&mut self, ms: u64, remaining: &[PlannedChange], voters: &[Voter]) {
-        self.voters = voters.to_vec();
+    fn update(&mut self, ms: u64, remaining: &[PlannedChange], finished: &[usize]) {
         let running = self.current().map(|(_, row)| (row.change.serial, row.status));
         let has_begun = self.phase != Phase::Review;
 
@@ -145,8 +154,11 @@ impl Changes {
                 ChangeStatus::Running { since_ms } => {
                     ChangeStatus::Done { took_ms: Some(ms.saturating_sub(since_ms)) }
                 }
+                ChangeStatus::Pending if finished.contains(&row.change.serial) => {
+                    ChangeStatus::Done { took_ms: None }
+                }
                 ChangeStatus::Pending => ChangeStatus::NotNeeded,
-                finished => finished,
+                status => status,
             };
         }
 
@@ -174,20 +186,19 @@ impl Changes {
         }
     }
 
-    fn start_task(&mut self, run: &RunState, node: &MemberName, task: &TaskId) {
+    fn start_task(&mut self, nodes: &[NodeState], node: &MemberName, task: &TaskId) {
         // The `APPLIED` task records the cluster file on every node, so it does not show which node
         // the change is about.
         if task.name != task_name::APPLIED {
-            self.subject = Some(self.target_of(run, task).unwrap_or(node).clone());
+            self.subject = Some(self.target_of(nodes, task).unwrap_or(node).clone());
             self.busy_node = Some(node.clone());
         }
-        voting::start_task(&mut self.voters, node, task);
     }
 
     /// The node that a task adds, promotes or removes.
-    fn target_of<'a>(&self, run: &'a RunState, task: &TaskId) -> Option<&'a MemberName> {
+    fn target_of<'a>(&self, nodes: &'a [NodeState], task: &TaskId) -> Option<&'a MemberName> {
         let verb = task_name::verb(&task.name);
-        let named = run.nodes.iter().map(|node| &node.plan).find(|plan| {
+        let named = nodes.iter().map(|node| &node.plan).find(|plan| {
             [task_name::with_target(verb, &plan.name), task_name::with_target(verb, plan.id)]
                 .contains(&task.name)
         });
@@ -200,7 +211,7 @@ impl Changes {
 
         // A removal names the old member ID. A node that has lost its data no longer has that ID,
         // so it is matched by its name among the voters.
-        let outside = run.nodes.iter().filter(|node| node.is_outside());
+        let outside = nodes.iter().filter(|node| node.is_outside());
         outside
             .map(|node| &node.plan.name)
             .find(|name| self.voters.iter().any(|voter| voter.name == **name))

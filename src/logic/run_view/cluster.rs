@@ -4,7 +4,7 @@
 pub use crate::logic::status::verdict::ClusterHealth;
 use crate::{
     cluster::{ClusterName, MemberId, quorum},
-    event::observation::KnownMember,
+    logic::survey::observation::KnownMember,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -8,8 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::guidance::Guidance;
 use crate::{
     cluster::MemberName,
-    event::{By, Looked, Observation, RunEvent, Step, TaskId, TaskOutcome},
-    logic::{record::guidance::Pause, script::task_name},
+    logic::{
+        record::{By, Event, Looked, Observation, TaskOutcome, guidance::Pause},
+        script::{Step, TaskId, task_name},
+    },
 };
 
 /// Who has done a step of the setup on a node.
@@ -70,11 +72,6 @@ impl Credits {
         self.latest_open.get(node).is_some_and(|open| !open.contains(&step))
     }
 
-    pub(super) fn set_open_steps(&mut self, node: &MemberName, steps: &BTreeSet<Step>) {
-        self.first_open.entry(node.clone()).or_insert_with(|| steps.clone());
-        self.latest_open.insert(node.clone(), steps.clone());
-    }
-
     fn credit(&mut self, node: &MemberName, step: Step, guidance: &Guidance) {
         let change = guidance.last_pause.as_ref().and_then(Pause::change);
         let credited =
@@ -84,39 +81,43 @@ impl Credits {
         }
     }
 
-    pub(super) fn apply(&mut self, event: &RunEvent, guidance: &Guidance) {
+    pub(super) fn apply(&mut self, event: &Event, guidance: &Guidance) {
         match event {
-            RunEvent::StepEnded { node, step, by: By::Person, .. } => {
+            Event::StepEnded { node, step, by: By::Person, .. } => {
                 self.credit(node, *step, guidance);
             }
             // Verify ends only after quorate's own check, and the user can quit before that.
-            RunEvent::TaskEnded { node, task, .. }
+            Event::TaskEnded { node, task, .. }
                 if task.step == Step::Verify && task.name == task_name::WRITTEN =>
             {
                 self.credit(node, Step::Verify, guidance);
             }
-            RunEvent::Looked(Looked { node, by_hand, .. }) => {
+            Event::Looked(Looked { node, by_hand, .. }) => {
                 self.open_shell = by_hand.then(|| node.clone());
             }
-            RunEvent::Probed { node, task, holds: true, .. } if task.step == Step::Verify => {
+            Event::Probed { node, task, holds: true, .. } if task.step == Step::Verify => {
                 // The probe passes on every node, and any of them can answer first.
                 let users_node = self.open_shell.as_ref().unwrap_or(node);
                 self.verified_on.get_or_insert_with(|| users_node.clone());
             }
-            RunEvent::TaskStarted { node, task } if task_name::earns_credit(task) => {
+            Event::TaskStarted { node, task } if task_name::earns_credit(task) => {
                 self.run_by_quorate.insert((node.clone(), task.clone()));
             }
-            RunEvent::TaskEnded { node, task, outcome: TaskOutcome::Failed { .. }, .. } => {
+            Event::TaskEnded { node, task, outcome: TaskOutcome::Failed { .. }, .. } => {
                 self.run_by_quorate.remove(&(node.clone(), task.clone()));
             }
-            RunEvent::StepUndone { node, step } => {
+            Event::StepUndone { node, step } => {
                 self.run_by_quorate.retain(|(name, task)| name != node || task.step < *step);
                 self.latest_open.remove(node);
                 self.verified_on = None;
                 self.steps.retain(|credited| credited.node != *node || credited.step < *step);
                 self.undone.push((node.clone(), *step));
             }
-            RunEvent::Seen { what: Observation::Node(seen) } => {
+            Event::OpenSteps { node, steps } => {
+                self.first_open.entry(node.clone()).or_insert_with(|| steps.clone());
+                self.latest_open.insert(node.clone(), steps.clone());
+            }
+            Event::Seen { what: Observation::Node(seen) } => {
                 self.was_fresh.entry(seen.node.clone()).or_insert(seen.is_fresh());
             }
             _ => {}
@@ -131,12 +132,18 @@ mod tests {
     #[test]
     fn verify_belongs_to_the_open_shell_whichever_node_answers_first() {
         let [shell, other]: [MemberName; 2] = ["a", "b"].map(|name| name.parse().unwrap());
-        let view = Looked { node: shell.clone(), step: Step::Verify, guided: true, by_hand: true };
+        let view = Looked {
+            node: shell.clone(),
+            step: Step::Verify,
+            guided: true,
+            by_hand: true,
+            leads_chapters: false,
+        };
         let task = TaskId::new(Step::Verify, task_name::WRITTEN);
-        let probed = RunEvent::Probed { node: other, task, holds: true, says: Vec::new() };
+        let probed = Event::Probed { node: other, task, holds: true, says: Vec::new() };
 
         let mut credits = Credits::default();
-        for event in [RunEvent::Looked(view), probed] {
+        for event in [Event::Looked(view), probed] {
             credits.apply(&event, &Guidance::default());
         }
         assert_eq!(credits.verified_on, Some(shell));

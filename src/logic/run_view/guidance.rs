@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 
 use crate::{
     cluster::MemberName,
-    event::{By, RunEvent, Step},
     logic::{
-        record::guidance::{ManualMode, Part, Pause, PausedChange},
-        script::task_name,
+        record::{
+            By, Event,
+            guidance::{ManualMode, Part, Pause, PausedChange},
+        },
+        script::{Step, task_name},
     },
 };
 
@@ -29,7 +31,7 @@ pub struct Guidance {
 pub struct Checklist {
     pub names: Vec<String>,
     commands: BTreeMap<String, String>,
-    /// `None` if quorate runs the step, and in older logs.
+    /// `None` if quorate runs the step.
     pub mode: Option<ManualMode>,
     /// The probes have run since the tasks were planned, or since the user returned to them.
     pub is_checked: bool,
@@ -74,28 +76,30 @@ impl Guidance {
         !self.offered.is_empty() && self.offered.values().all(|is_by_hand| *is_by_hand)
     }
 
-    pub(super) fn apply(&mut self, event: &RunEvent) {
-        let is_end = matches!(event, RunEvent::StepEnded { .. });
+    pub(super) fn apply(&mut self, event: &Event) {
+        let is_end = matches!(event, Event::StepEnded { .. });
         let has_just_ended = std::mem::replace(&mut self.has_just_ended, is_end);
 
         match event {
             // A `Watching` event right after `StepEnded` only continues the same watch, so the
             // results of the probes are still current.
-            RunEvent::Watching { node, step, .. } if !has_just_ended => {
+            Event::Watching { node, step, .. } if !has_just_ended => {
                 self.set_checked(node, *step, false);
             }
-            RunEvent::Watched { node, step, .. } => self.set_checked(node, *step, true),
-            RunEvent::Probed { node, task, .. }
+            Event::Watched { node, step, .. } => self.set_checked(node, *step, true),
+            Event::Probed { node, task, .. }
                 if self.checklist(node, task.step).is_some_and(|list| list.mode.is_none()) =>
             {
                 self.set_checked(node, task.step, true);
             }
-            RunEvent::Planned { node, step, tasks } => {
+            Event::Planned { node, step, tasks, commands, mode, .. } => {
                 let names = tasks.iter().map(|task| task.id.name.clone()).collect();
-                let checklist = Checklist { names, ..Checklist::default() };
+                let commands = if mode.is_some() { commands.clone() } else { BTreeMap::new() };
+                let checklist = Checklist { names, commands, mode: *mode, is_checked: false };
                 self.checklists.insert((node.clone(), *step), checklist);
             }
-            RunEvent::StepEnded { by: By::Person, .. } => {
+            Event::Paused { pause } => self.set_pause(pause.as_ref()),
+            Event::StepEnded { by: By::Person, .. } => {
                 if let Some(change) = self.last_pause.as_ref().and_then(Pause::change) {
                     self.offered.insert(change.serial, true);
                 }
@@ -110,21 +114,7 @@ impl Guidance {
         }
     }
 
-    pub(super) fn set_commands(
-        &mut self,
-        event: &RunEvent,
-        commands: &BTreeMap<String, String>,
-        mode: ManualMode,
-    ) {
-        if let RunEvent::Planned { node, step, .. } = event
-            && let Some(checklist) = self.checklists.get_mut(&(node.clone(), *step))
-        {
-            checklist.commands.clone_from(commands);
-            checklist.mode = Some(mode);
-        }
-    }
-
-    pub(super) fn set_pause(&mut self, pause: Option<&Pause>) {
+    fn set_pause(&mut self, pause: Option<&Pause>) {
         if let Some(change) = pause.and_then(Pause::change).filter(|change| change.can_be_manual) {
             self.offered.entry(change.serial).or_default();
         }

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use jiff::{SignedDuration, Timestamp};
 
 use super::cluster::{ClusterHealth, ClusterState, MemberState};
-use crate::event::{Intent, RunStarted};
+use crate::logic::record::{Intent, RunStarted};
 
 /// The length of the history. Beyond it, the oldest moment is dropped.
 pub const MAX_MOMENTS: usize = 100;

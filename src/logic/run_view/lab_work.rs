@@ -7,14 +7,15 @@ use super::{
     RunView, by_hand::CommandsSeen, credits::Credit, node_steps::StepState, predictions::Prediction,
 };
 use crate::{
+    base::words::{all, list, number},
     cluster::MemberName,
-    event::{
-        Ended, Hint, Step, StepOutcome, TaskId,
-        words::{all, list, number},
-    },
-    logic::record::{
-        change::{Difference, Subject},
-        exercise::ExerciseAction,
+    logic::{
+        record::{
+            Ended, Hint, StepOutcome,
+            change::{Difference, Subject},
+            exercise::ExerciseAction,
+        },
+        script::{Step, TaskId},
     },
 };
 
@@ -162,7 +163,7 @@ impl LabWork {
         self.has_drilled |= run.drill_began_ms.is_some();
         self.hides_commands = run.by_hand.hides_commands.or(self.hides_commands);
 
-        if run.went && !run.changes.is_empty() {
+        if run.is_confirmed() && !run.changes.is_empty() {
             self.add_changes(run);
         }
         if is_finished(run) {
@@ -188,7 +189,7 @@ impl LabWork {
                 continue;
             }
             self.steps.insert((credited.node.clone(), credited.step));
-            // Older logs do not record whether the commands were hidden.
+            // A report must not claim that the commands were hidden if the log does not tell.
             if run.by_hand.commands_seen(&credited.node, credited.step).is_none() {
                 self.commands_shown.insert((credited.node.clone(), credited.step));
             }
@@ -444,16 +445,12 @@ fn is_finished(run: &RunView) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::runtime::history::run_log_reader::parse_event;
-    use crate::{
-        event::{By, RunEvent, StepOutcome},
-        logic::record::Record,
-    };
+    use crate::logic::record::{By, Event, Record, StepOutcome};
 
     const SETUP: &str = include_str!("../../../tests/fixtures/screens/by-hand.ndjson");
 
-    fn view(log: &str, more: impl IntoIterator<Item = RunEvent>) -> RunView {
-        let logged = log.lines().map(|line| parse_event(line).unwrap());
+    fn view(log: &str, more: impl IntoIterator<Item = Event>) -> RunView {
+        let logged = log.lines().map(|line| serde_json::from_str(line).unwrap());
         let mut view = RunView::default();
         logged
             .chain(more.into_iter().map(|event| Record::new(0, event)))
@@ -464,7 +461,7 @@ mod tests {
     #[test]
     fn visits_add_up_until_a_step_is_undone_or_the_machines_are_fresh() {
         let node = || "icc-etcd-1".parse().unwrap();
-        let ended = |step, by| RunEvent::StepEnded {
+        let ended = |step, by| Event::StepEnded {
             node: node(),
             step,
             outcome: StepOutcome::Done,
@@ -478,7 +475,7 @@ mod tests {
         let again = [ended(Step::Start, By::Quorate), ended(Step::Verify, By::Person)];
         assert_eq!(summary(view(start, again)), "5 of 5 steps on icc-etcd-1, with help two times");
 
-        let undone = RunEvent::StepUndone { node: node(), step: Step::Configure };
+        let undone = Event::StepUndone { node: node(), step: Step::Configure };
         assert_eq!(
             summary(view(start, [undone])),
             "2 of 5 steps on icc-etcd-1, with help two times"

@@ -7,21 +7,26 @@ use std::collections::BTreeMap;
 use super::cluster::{ClusterHealth, ClusterState, Member, MemberState, Role};
 use crate::{
     cluster::{Address, MemberId, MemberName, quorum},
-    event::{
-        Intent, Observation, RunEvent, RunState, Severity, Step, StepOutcome, TaskOutcome,
-        drill::Drilled,
-        observation::{KnownMember, NodeSeen},
-        state::{Link, NodeState},
-    },
     logic::{
-        findings::{Tag, has_tag},
-        record::change::{Voter, VoterStatus},
-        script::task_name,
+        findings::{Key, Severity, Tag, has_tag},
+        record::{
+            Event, Intent, Observation, StepOutcome,
+            change::{Voter, VoterStatus},
+            drill::Drilled,
+        },
+        run_view::{
+            RunView,
+            node::{Link, NodeState},
+        },
+        script::{Step, Transition},
         status::{
             Health, MemberStatus, NoAnswerKind, Status,
             verdict::{self, Tally},
         },
-        survey::MemberAnswer,
+        survey::{
+            MemberAnswer,
+            observation::{KnownMember, Leadership, NodeSeen},
+        },
     },
 };
 
@@ -83,41 +88,41 @@ enum Membership {
 
 impl MemberTracker {
     /// `run` already includes the event.
-    pub(super) fn apply(&mut self, ms: u64, run: &RunState, event: &RunEvent) {
+    pub(super) fn apply(&mut self, ms: u64, run: &RunView, event: &Event) {
         match event {
-            RunEvent::Seen { what } => self.observe(ms, run, what),
-            RunEvent::TaskStarted { node, task } => match (task.step, task.name.as_str()) {
-                (Step::Start, task_name::STARTED | task_name::START_NEW) => {
-                    self.set(ms, node.as_str(), MemberState::Starting);
-                }
-                (
-                    Step::Configure,
-                    task_name::REPLACE_DATA | task_name::STOP_OLD | task_name::HALT_NEW,
-                ) => {
-                    self.set(ms, node.as_str(), MemberState::Down);
-                }
-                _ => {}
-            },
-            RunEvent::TaskEnded { node, task, outcome: TaskOutcome::Changed, .. }
-                if task.step == Step::Reset && task.name == task_name::STOPPED =>
-            {
+            Event::Seen { what } => self.observe(ms, run, what),
+            Event::MemberTransition { node, transition } => {
+                let state = match transition {
+                    Transition::Starting => MemberState::Starting,
+                    Transition::Stopping => MemberState::Down,
+                    Transition::Retired => MemberState::NotStarted,
+                };
+                self.set(ms, node.as_str(), state);
+            }
+            Event::NoCluster => {
+                self.age = Age::Unformed;
+                self.is_dirty = true;
+            }
+            // etcd's own alarm shows a database at its quota only after the next write.
+            Event::Found { finding } if finding.diagnosis.is(Key::ALARM_NOSPACE) => {
+                self.refuses_writes = true;
+                self.is_dirty = true;
+            }
+            Event::StepUndone { node, step } if *step <= Step::Start && !self.has_existed() => {
                 self.set(ms, node.as_str(), MemberState::NotStarted);
             }
-            RunEvent::StepUndone { node, step } if *step <= Step::Start && !self.has_existed() => {
-                self.set(ms, node.as_str(), MemberState::NotStarted);
-            }
-            RunEvent::StepEnded { node, step, outcome, .. } => {
+            Event::StepEnded { node, step, outcome, .. } => {
                 if *step == Step::Start {
                     self.forget_other_cluster(run, node);
                 }
                 self.end_step(ms, run, node, *step, *outcome);
             }
-            RunEvent::Drill { what } => self.follow_drill(ms, run, what),
+            Event::Drill { what } => self.follow_drill(ms, run, what),
             _ => {}
         }
     }
 
-    fn observe(&mut self, ms: u64, run: &RunState, observation: &Observation) {
+    fn observe(&mut self, ms: u64, run: &RunView, observation: &Observation) {
         match observation {
             Observation::Node(seen) => {
                 let intent = run.started.as_ref().map(|run| run.intent);
@@ -126,7 +131,11 @@ impl MemberTracker {
                     self.age = Age::Established;
                 }
                 self.apply_survey(ms, seen);
+                if let Some(leadership) = seen.leadership {
+                    self.set_leader(&seen.node, leadership);
+                }
             }
+            Observation::Voters { voters } => self.set_voters(ms, run, voters),
             Observation::Member(seen) => self.observe_member(ms, run, seen),
             Observation::Quorum { node, answers, decided } => {
                 self.forget_other_cluster(run, node);
@@ -152,7 +161,7 @@ impl MemberTracker {
 
     /// Before a member's first start, a survey can have met the package's etcd, which leads a
     /// cluster of its own.
-    fn forget_other_cluster(&mut self, run: &RunState, node: &MemberName) {
+    fn forget_other_cluster(&mut self, run: &RunView, node: &MemberName) {
         let planned = run.node(node).map(|node| node.plan.id);
         if !self.has_existed()
             && let Some(last_seen) = self.by_name.get_mut(node.as_str())
@@ -162,7 +171,7 @@ impl MemberTracker {
         }
     }
 
-    fn observe_member(&mut self, ms: u64, run: &RunState, seen: &MemberAnswer) {
+    fn observe_member(&mut self, ms: u64, run: &RunView, seen: &MemberAnswer) {
         self.apply_report(ms, seen.node.as_str(), seen);
 
         let answers: Vec<_> = run.nodes.iter().filter_map(|node| node.member.as_ref()).collect();
@@ -189,7 +198,7 @@ impl MemberTracker {
     fn end_step(
         &mut self,
         ms: u64,
-        run: &RunState,
+        run: &RunView,
         node: &MemberName,
         step: Step,
         outcome: StepOutcome,
@@ -214,7 +223,7 @@ impl MemberTracker {
         self.set(ms, node.as_str(), state);
     }
 
-    fn follow_drill(&mut self, ms: u64, run: &RunState, event: &Drilled) {
+    fn follow_drill(&mut self, ms: u64, run: &RunView, event: &Drilled) {
         match event {
             Drilled::Member { node, up, leader, term } => {
                 let seen = run.drill.as_ref().and_then(|drill| drill.member(node));
@@ -240,16 +249,6 @@ impl MemberTracker {
         }
     }
 
-    pub(super) fn set_refuses_writes(&mut self, refuses_writes: bool) {
-        self.refuses_writes = refuses_writes;
-        self.is_dirty = true;
-    }
-
-    pub(super) fn set_unformed(&mut self) {
-        self.age = Age::Unformed;
-        self.is_dirty = true;
-    }
-
     pub(super) fn is_unformed(&self) -> bool {
         self.age == Age::Unformed
     }
@@ -263,15 +262,16 @@ impl MemberTracker {
     }
 
     /// Records the ID and the leader that a member has reported to a survey.
-    pub(super) fn set_leader(&mut self, node: &MemberName, id: MemberId, leader: Option<MemberId>) {
+    fn set_leader(&mut self, node: &MemberName, leadership: Leadership) {
         let last_seen = self.last_seen_mut(node.as_str());
-        last_seen.id = Some(id);
-        last_seen.leader = leader.map(|id| (id, None));
+        last_seen.id = Some(leadership.id);
+        last_seen.leader = leadership.leader.map(|id| (id, None));
+        self.refuses_writes = leadership.has_alarm.unwrap_or(self.refuses_writes);
     }
 
     /// Records the voters that a survey has found. Any other node that runs etcd is a learner, or
     /// not in the cluster.
-    pub(super) fn set_voters(&mut self, ms: u64, run: &RunState, voters: &[Voter]) {
+    fn set_voters(&mut self, ms: u64, run: &RunView, voters: &[Voter]) {
         if voters.is_empty() {
             return;
         }
@@ -410,7 +410,7 @@ impl MemberTracker {
     }
 
     /// The state at `now_ms`. Without a time, nothing expires.
-    pub(super) fn state_at(&self, run: &RunState, now_ms: Option<u64>) -> ClusterState {
+    pub(super) fn state_at(&self, run: &RunView, now_ms: Option<u64>) -> ClusterState {
         let fresh = self.fresh_observations(run, now_ms);
 
         let mut members = self.members(run);
@@ -439,8 +439,8 @@ impl MemberTracker {
     }
 
     /// The observations that have not expired at `now_ms`.
-    fn fresh_observations(&self, run: &RunState, now_ms: Option<u64>) -> FreshObservations<'_> {
-        let is_changing = run.went && run.ended.is_none();
+    fn fresh_observations(&self, run: &RunView, now_ms: Option<u64>) -> FreshObservations<'_> {
+        let is_changing = run.is_confirmed() && run.ended.is_none();
         let limit_ms = if is_changing { FRESH_DURING_CHANGE_MS } else { FRESH_MS };
         let is_watched = is_watched_by_drill(run);
 
@@ -454,7 +454,7 @@ impl MemberTracker {
     }
 
     /// The state to show for a member that was last seen in the state `seen`.
-    fn current_state(&self, run: &RunState, member: &Member, seen: MemberState) -> MemberState {
+    fn current_state(&self, run: &RunView, member: &Member, seen: MemberState) -> MemberState {
         match seen {
             MemberState::Up if !member.is_voter => MemberState::Learner,
             MemberState::Up | MemberState::Waiting => {
@@ -475,7 +475,7 @@ impl MemberTracker {
     }
 
     /// The nodes and members, each with its place in the cluster but no state yet.
-    fn members(&self, run: &RunState) -> Vec<Member> {
+    fn members(&self, run: &RunView) -> Vec<Member> {
         match &self.membership {
             Membership::File => self.members_in_file(run),
             Membership::Voters(voters) => self.surveyed_members(run, voters),
@@ -483,7 +483,7 @@ impl MemberTracker {
         }
     }
 
-    fn members_in_file(&self, run: &RunState) -> Vec<Member> {
+    fn members_in_file(&self, run: &RunView) -> Vec<Member> {
         let members = run.nodes.iter().map(|node| {
             if node.is_outside() {
                 outside(node)
@@ -494,7 +494,7 @@ impl MemberTracker {
         members.collect()
     }
 
-    fn surveyed_members(&self, run: &RunState, voters: &[String]) -> Vec<Member> {
+    fn surveyed_members(&self, run: &RunView, voters: &[String]) -> Vec<Member> {
         let mut members = Vec::new();
         for node in &run.nodes {
             let name = node.plan.name.to_string();
@@ -514,7 +514,7 @@ impl MemberTracker {
         members
     }
 
-    fn listed_members(&self, run: &RunState, list: &[KnownMember]) -> Vec<Member> {
+    fn listed_members(&self, run: &RunView, list: &[KnownMember]) -> Vec<Member> {
         let mut unmatched: Vec<_> = list.iter().collect();
         let mut members = Vec::new();
         for node in &run.nodes {
@@ -553,7 +553,7 @@ impl MemberTracker {
         reported.or(planned)
     }
 
-    fn health(&self, run: &RunState, state: &ClusterState) -> ClusterHealth {
+    fn health(&self, run: &RunView, state: &ClusterState) -> ClusterHealth {
         let all = |wanted: &[MemberState]| state.members.iter().all(|m| wanted.contains(&m.state));
         let unknown = state.count(MemberState::Unknown);
         let starting = state.count(MemberState::Starting);
@@ -582,7 +582,7 @@ impl MemberTracker {
         let has_stall = answers.any(|seen| seen.stall.is_some());
         // A node that a waiting plan would add is not missing yet. Only the cluster's own list tells
         // such a node from a member that has lost its data.
-        let is_plan = !run.went
+        let is_plan = !run.is_confirmed()
             && !matches!(self.membership, Membership::File)
             && run.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
         let is_faulty = |member: &Member| match member.state {
@@ -629,13 +629,13 @@ fn state_without_answer(member: &MemberStatus, kind: NoAnswerKind, health: Healt
     }
 }
 
-fn is_watched_by_drill(run: &RunState) -> bool {
+fn is_watched_by_drill(run: &RunView) -> bool {
     run.drill.as_ref().is_some_and(|drill| !drill.ended) && !run.over
 }
 
 /// A member that a drill stops does not count as up from the stop request until the drill has seen
 /// it return.
-fn stopped_by_drill(run: &RunState, name: &str) -> Option<MemberState> {
+fn stopped_by_drill(run: &RunView, name: &str) -> Option<MemberState> {
     let drill = run.drill.as_ref()?;
     if !is_watched_by_drill(run) || drill.trouble.is_some() {
         return None;
@@ -668,13 +668,13 @@ fn assign_roles(members: &mut [Member], fresh: &FreshObservations<'_>) -> Option
     term
 }
 
-pub(super) fn has_local_fault(run: &RunState) -> bool {
+pub(super) fn has_local_fault(run: &RunView) -> bool {
     let mut blockers = run.findings.iter().filter(|finding| finding.severity == Severity::Stop);
     blockers.any(|finding| has_tag(&finding.id, Tag::Local))
 }
 
 /// Whether verification got no answer from the member, although nothing kept it from asking.
-fn was_asked_in_vain(run: &RunState, name: &MemberName) -> bool {
+fn was_asked_in_vain(run: &RunView, name: &MemberName) -> bool {
     !has_local_fault(run)
         && run
             .node(name)

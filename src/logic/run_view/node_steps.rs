@@ -3,8 +3,11 @@
 use super::RunView;
 use crate::{
     cluster::MemberName,
-    event::{RunEvent, Step, StepOutcome, state::NodeState},
-    logic::script::task_name,
+    logic::{
+        record::StepOutcome,
+        run_view::node::NodeState,
+        script::{Step, task_name},
+    },
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,28 +79,6 @@ impl RunView {
         let lacks_leader = node.step == Some(Step::Start) || self.started_members() < self.quorum();
         self.has_started(node) && !is_ready && lacks_leader
     }
-
-    /// Stops watching a step when quorate plans its own tasks for it. `StepStarted` ends the watch
-    /// only if the step had started before, and a quick handover can come earlier than that.
-    pub(super) fn end_watch(&mut self, planned: &RunEvent) {
-        if let RunEvent::Planned { node: name, step, .. } = planned
-            && let Some(node) = self.node_mut(name)
-        {
-            node.watch.take_if(|watch| watch.step == *step);
-        }
-    }
-
-    /// A finished step that starts again was broken by the user, and later ones are checked again.
-    pub(super) fn reopen(&mut self, name: &MemberName, step: Step) {
-        if let Some(node) = self.node_mut(name) {
-            node.ended.retain(|(ended, ..)| *ended < step);
-            node.tasks.retain(|task| task.plan.id.step <= step);
-        }
-    }
-
-    fn node_mut(&mut self, name: &MemberName) -> Option<&mut NodeState> {
-        self.state.nodes.iter_mut().find(|node| node.plan.name == *name)
-    }
 }
 
 /// Whether the probe of this task of Start has passed.
@@ -108,10 +89,8 @@ fn has_passed(node: &NodeState, name: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
-
     use super::*;
-    use crate::logic::record::{Detail, Entry, Record};
+    use crate::logic::record::{Event, Record};
 
     const SETUP: &str = include_str!("../../../tests/fixtures/screens/by-hand.ndjson");
 
@@ -122,13 +101,11 @@ mod tests {
         let mut view = RunView::default();
         view.apply(&serde_json::from_str(SETUP.lines().next().unwrap()).unwrap());
 
-        view.apply(&Record::new(0, RunEvent::Watching { node: node(), step, look: None }));
-        view.apply(&Record::new(0, RunEvent::StepStarted { node: node(), step }));
+        view.apply(&Record::new(0, Event::Watching { node: node(), step, look: None }));
+        view.apply(&Record::new(0, Event::StepStarted { node: node(), step }));
         assert_eq!(view.step_state(&node(), step), StepState::Open);
 
-        let planned = RunEvent::Planned { node: node(), step, tasks: Vec::new() };
-        let tasks = Detail::Tasks { commands: BTreeMap::new(), settings: None };
-        view.apply(&Record::new(0, Entry::new(planned, tasks)));
+        view.apply(&Record::new(0, Event::planned(node(), step, Vec::new())));
         assert_eq!(view.step_state(&node(), step), StepState::Running);
     }
 }

@@ -1,21 +1,18 @@
 //! What the run was asked to do, and what has come of it.
 
 use super::RunView;
-use crate::{
-    event::{Ended, Finding, Intent},
-    logic::{
-        findings::{FindingId, Key, Tag, has_tag, placeholder},
-        steps::OperationKind,
-    },
+use crate::logic::{
+    findings::{Finding, FindingId, Key, Tag, has_tag},
+    record::{Ended, Intent},
+    steps::OperationKind,
 };
 
 impl RunView {
-    /// Older logs name no operation, and are shown by their intent.
     pub fn operation_kind(&self) -> OperationKind {
         if self.has_intent(Intent::Reset) {
             return OperationKind::Reset;
         }
-        self.operation.unwrap_or(OperationKind::Apply)
+        self.operation
     }
 
     /// Whether the plan is for a cluster that exists, which `reset` would not undo but end.
@@ -55,7 +52,7 @@ impl RunView {
     }
 
     fn has_replacement_cost(&self, key: Key) -> bool {
-        self.replacement_cost().is_some_and(|cost| self.diagnosis(cost).is(key))
+        self.replacement_cost().is_some_and(|cost| cost.diagnosis.is(key))
     }
 
     /// Whether the machines have an earlier attempt, instead of the file's cluster.
@@ -87,9 +84,7 @@ impl RunView {
             return String::new();
         }
 
-        let cost =
-            self.diagnoses.iter().find(|(finding, _)| finding.id == FindingId::RestoreLosesWrites);
-        let revision = cost.and_then(|(_, diagnosis)| diagnosis.value(placeholder::revision));
+        let revision = self.snapshot_revision.as_ref();
         revision.map_or_default(|revision| format!("Restored revision {revision}. "))
     }
 }

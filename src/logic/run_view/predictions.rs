@@ -1,11 +1,12 @@
 //! The questions of a run, what the student predicted, and what the cluster did.
 
-use crate::{
-    event::{RunEvent, Step, drill::Drilled},
-    logic::{
-        record::prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
-        script::task_name,
+use crate::logic::{
+    record::{
+        Event,
+        drill::Drilled,
+        prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
     },
+    script::{Step, task_name},
 };
 
 /// Oldest first. Only the last one can be open.
@@ -44,15 +45,16 @@ impl Predictions {
         &self.0
     }
 
-    pub(super) fn apply(&mut self, event: &RunEvent) {
+    pub(super) fn apply(&mut self, event: &Event) {
         let step = match event {
-            RunEvent::TaskStarted { task, .. }
+            Event::Prediction(event) => return self.record(event),
+            Event::TaskStarted { task, .. }
                 if task.step != Step::Drill && !task.name.ends_with(task_name::STARTER_SUFFIX) =>
             {
                 task.step
             }
-            RunEvent::StepEnded { step, .. } if *step != Step::Drill => *step,
-            RunEvent::Drill { what: Drilled::Stopping { .. } } => Step::Drill,
+            Event::StepEnded { step, .. } if *step != Step::Drill => *step,
+            Event::Drill { what: Drilled::Stopping { .. } } => Step::Drill,
             _ => return,
         };
         if let Some(last) = self.0.last_mut().filter(|last| last.question.step == step) {
@@ -60,7 +62,7 @@ impl Predictions {
         }
     }
 
-    pub(super) fn record(&mut self, event: &PredictionEvent) {
+    fn record(&mut self, event: &PredictionEvent) {
         match (event, self.0.last_mut()) {
             (PredictionEvent::Asked(question), _) => {
                 // Drop the previous question if its step never began: the student did something

@@ -1,83 +1,24 @@
 use super::*;
-use crate::{
-    event::{By, TaskId, changes::ChangeProgress},
-    logic::{
-        findings::{Key, found, values},
-        record::{
-            Entry,
-            change::{PlannedChange, Voter, VoterStatus},
-        },
-        run_view::changes::ChangeStatus,
+use crate::logic::{
+    findings::{Key, found, values},
+    record::{
+        By, Event, Observation, Record,
+        change::{PlannedChange, Voter, VoterStatus},
     },
-    runtime::history::run_log_reader::parse_event,
+    run_view::changes::ChangeStatus,
+    script::Transition,
 };
 
 pub(super) fn records(log: &str) -> impl Iterator<Item = Record> {
-    log.lines().map(|line| parse_event(line).unwrap())
+    log.lines().map(|line| serde_json::from_str(line).unwrap())
 }
 
 /// A check of five members that has just begun.
 fn check() -> RunView {
-    let started =
-        records(include_str!("../../../tests/fixtures/logs/v1-check.ndjson")).next().unwrap().event;
+    let log = include_str!("../../../tests/fixtures/screens/agrees.ndjson");
     let mut view = RunView::default();
-    view.apply(&Record::new(
-        0,
-        Entry::new(
-            started,
-            Detail::Operation {
-                kind: OperationKind::Apply,
-                installs_release: false,
-                is_for_kubeadm: false,
-                student: None,
-                course: None,
-                argument: None,
-            },
-        ),
-    ));
+    view.apply(&records(log).next().unwrap());
     view
-}
-
-#[test]
-fn older_logs_show_the_changes_that_version_0_2_showed() {
-    for log in [
-        include_str!("../../../tests/fixtures/0.2-dev/repair.ndjson"),
-        include_str!("../../../tests/fixtures/0.3-dev/cluster-page.ndjson"),
-        include_str!("../../../tests/fixtures/0.3-dev/exercise.ndjson"),
-        include_str!("../../../tests/fixtures/0.3-dev/restore.ndjson"),
-    ] {
-        let mut view = RunView::default();
-        let mut old_progress = ChangeProgress::default();
-        let mut compared = 0;
-        for record in records(log) {
-            view.apply(&record);
-            old_progress.apply(record.ms, &record.event);
-
-            let now =
-                view.changes.rows().iter().map(|row| format!("{} {:?}", row.change, row.status));
-            let old = old_progress
-                .changes()
-                .iter()
-                .map(|row| format!("{} {:?}", row.description, row.status));
-            assert_eq!(now.collect::<Vec<_>>(), old.collect::<Vec<_>>(), "at {}", record.ms);
-            assert_eq!(
-                view.changes.describe_count(),
-                old_progress.describe_count(),
-                "at {}",
-                record.ms
-            );
-            assert_eq!(
-                view.changes.is_verifying(),
-                old_progress.is_verifying(),
-                "at {}",
-                record.ms
-            );
-
-            compared +=
-                usize::from(old_progress.current().is_some() || old_progress.is_verifying());
-        }
-        assert!(compared > 0);
-    }
 }
 
 #[test]
@@ -93,12 +34,16 @@ fn changes_with_the_same_title_are_told_apart() {
         };
         let name = view.nodes[0].plan.name.clone();
         let voters = vec![Voter { name, status: VoterStatus::Serving }];
-        let detail = Detail::Changes { remaining: serials.iter().map(change).collect(), voters };
-        view.apply(&Record::new(ms, Entry::new(RunEvent::Unknown, detail)));
+        let remaining = serials.iter().map(change).collect();
+        let changes =
+            Observation::Changes { sentences: Vec::new(), remaining, finished: Vec::new() };
+        for what in [Observation::Voters { voters }, changes] {
+            view.apply(&Record::new(ms, Event::Seen { what }));
+        }
     };
 
     report(&mut view, 0, &[0, 1, 2]);
-    view.apply(&Record::new(1, RunEvent::Went));
+    view.apply(&Record::new(1, Event::Went));
     report(&mut view, 10, &[2, 0, 1]);
     report(&mut view, 15, &[2, 0, 1]);
     report(&mut view, 30, &[1]);
@@ -110,8 +55,8 @@ fn changes_with_the_same_title_are_told_apart() {
     assert_eq!(rows, [(2, done), (0, ChangeStatus::NotNeeded), (1, running)]);
 
     let node = view.nodes[0].plan.name.clone();
-    let task = TaskId::new(Step::Start, "started");
-    view.apply(&Record::new(31, RunEvent::TaskStarted { node, task }));
+    let transition = Transition::Starting;
+    view.apply(&Record::new(31, Event::MemberTransition { node, transition }));
     assert_eq!(view.changes.voters()[0].status, VoterStatus::Restarting);
 }
 
@@ -137,7 +82,7 @@ fn up_is_offered_only_for_problems_that_it_fixes() {
         let outcome = StepOutcome::Differs;
         view.apply(&Record::new(
             1,
-            RunEvent::StepEnded { node, step, outcome, took_ms: 0, by: By::Quorate },
+            Event::StepEnded { node, step, outcome, took_ms: 0, by: By::Quorate },
         ));
         for problem in &problems {
             view.apply(&Record::new(2, problem.clone()));
@@ -147,34 +92,25 @@ fn up_is_offered_only_for_problems_that_it_fixes() {
 }
 
 #[test]
-fn a_new_log_is_not_decoded_as_an_old_one() {
-    let mut view = check();
-    view.apply(&Record::new(
-        1,
-        RunEvent::Found {
-            finding: found(Key::RESTORE_LOSES_WRITES, None, values!(revision = 1)).finding(),
-        },
-    ));
-    assert!(!view.is_restore());
-
-    let mut old = RunView::default();
-    records(include_str!("../../../tests/fixtures/0.3-dev/restore.ndjson"))
-        .for_each(|record| old.apply(&record));
-    assert!(old.is_restore());
-}
-
-#[test]
 fn a_mistake_is_logged_with_its_headline_for_the_nodes_own_page() {
     let error = "E: Package 'etcd' has no installation candidate";
     let mistake = crate::logic::findings::scan_terminal(&"n1".parse().unwrap(), &[error]).remove(0);
-    let mut record = Record::new(1, crate::logic::record::Entry::overheard(&mistake));
-    let RunEvent::Overheard { finding } = &mut record.event else { panic!("{record:?}") };
-    let older_log = RunView::default().local_headline(finding);
-    assert_eq!(older_log, "apt has no package etcd.");
+    let logged = serde_json::to_string(&mistake.finding()).unwrap();
+    let finding: Finding = serde_json::from_str(&logged).unwrap();
+    assert!(finding.says.contains(" on n1"), "{logged}");
+    assert_eq!(finding.local_headline(), "apt has no package etcd.");
+}
 
-    finding.says = "On n1, the wording has changed.".to_owned();
-    let finding = finding.clone();
-    let mut view = RunView::default();
-    view.apply(&record);
-    assert_eq!(view.local_headline(&finding), older_log);
+#[test]
+fn a_finding_that_reads_like_an_earlier_one_is_listed_once_with_its_latest_diagnosis() {
+    let mut view = check();
+    let first = found(Key::OLDER_FILE, None, values!());
+    let mut again = first.finding();
+    again.diagnosis = first.clone().with_fix(Fix::Up);
+    view.apply(&Record::new(1, first.clone()));
+    view.apply(&Record::new(2, Event::Found { finding: Box::new(again.clone()) }));
+    assert_eq!(view.findings, [again]);
+
+    view.apply(&Record::new(3, first.with_evidence(vec!["another line".to_owned()])));
+    assert_eq!(view.findings.len(), 2);
 }

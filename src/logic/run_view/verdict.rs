@@ -1,12 +1,11 @@
 //! What a run's end means for the cluster. The front ends only put this into words.
 
 use super::{RunView, cluster::ClusterHealth};
-use crate::{
-    event::{Ended, Finding, Intent, Severity, state::NodeState},
-    logic::{
-        findings::{FindingId, Key},
-        status::Obstacle,
-    },
+use crate::logic::{
+    findings::{Finding, FindingId, Key, Severity},
+    record::{Ended, Intent},
+    run_view::node::NodeState,
+    status::Obstacle,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

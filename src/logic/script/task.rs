@@ -1,10 +1,9 @@
 //! Tasks: idempotent changes to a node, each with a probe that checks whether it is done.
 
-use super::Script;
-use crate::{
-    cluster::{Member, MemberName},
-    event::{Step, TaskId, TaskPlan},
-};
+use serde::{Deserialize, Serialize};
+
+use super::{Script, Step, TaskId};
+use crate::cluster::{Member, MemberName};
 
 /// A probe's exit status if the node works but is not up to date. `up` applies the change, and
 /// `check` does not require it.
@@ -44,6 +43,35 @@ pub struct Task {
     /// A former member, on whose machine the scripts run instead. If that machine is unreachable or
     /// a script fails there, the run warns and continues.
     pub former_member: Option<Box<Member>>,
+    /// What the change does to the node's member, if it starts or stops it.
+    pub transition: Option<Transition>,
+}
+
+/// A change in a member's state that quorate causes, and so knows without asking the member.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Transition {
+    /// The member starts or restarts. Logged when the task begins.
+    Starting,
+    /// The member stops, until a later task starts it. Logged when the task begins.
+    Stopping,
+    /// The member has stopped for good. Logged when the task has succeeded.
+    Retired,
+}
+
+/// A task as it is shown, run and exported.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct TaskPlan {
+    pub id: TaskId,
+    /// A one-line description.
+    pub title: String,
+    /// The probe script. Exit status 0 means that no change is needed.
+    pub holds: String,
+    /// The script that makes the change.
+    pub change: String,
+    /// The script that reverts the change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub undo: Option<String>,
 }
 
 impl Task {
@@ -64,6 +92,7 @@ impl Task {
             passed_in_survey: false,
             locks_apt: false,
             former_member: None,
+            transition: None,
         }
     }
 
@@ -91,6 +120,13 @@ impl Task {
     #[must_use]
     pub fn with_caption(mut self, command: impl Into<String>) -> Self {
         self.caption = Some(command.into());
+        self
+    }
+
+    /// Records that the change starts or stops the member.
+    #[must_use]
+    pub fn with_transition(mut self, transition: Transition) -> Self {
+        self.transition = Some(transition);
         self
     }
 

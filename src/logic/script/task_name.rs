@@ -4,7 +4,7 @@
 
 use std::fmt::Display;
 
-use crate::event::{Step, TaskId, changes};
+use super::{Step, TaskId};
 
 // Certificates; a reset has the same names for the files.
 pub const DIRECTORY: &str = "directory";
@@ -74,7 +74,7 @@ pub const RESTORE_COMPLETE: &str = "restore-complete";
 pub const OLD_DATA: &str = "old-data";
 pub const RESTORE_RECORD: &str = "restore-record";
 /// Stops etcd, and puts the restored data in place.
-pub const REPLACE_DATA: &str = changes::REPLACE_DATA_TASK;
+pub const REPLACE_DATA: &str = "replace-data";
 pub const RESTORE_CLEANUP: &str = "restore-cleanup";
 pub const RESTORED: &str = "restored";
 
@@ -90,7 +90,7 @@ pub const RESTORE_OLD: &str = "restore-old";
 pub const LOADED: &str = "loaded";
 pub const ENABLED: &str = "enabled";
 /// The probe of this task detects whether etcd needs a start or a restart.
-pub const STARTED: &str = changes::START_TASK;
+pub const STARTED: &str = "started";
 /// Waits for a quorum.
 pub const READY: &str = "ready";
 /// Rewrites the bootstrap settings of a member that has joined.

@@ -8,8 +8,10 @@ use serde::Deserialize;
 use super::Status;
 use crate::{
     cluster::{ClusterId, MemberId, MemberName},
-    event::observation::KnownMember,
-    logic::{steps::verify::gauge, survey::MemberAnswer},
+    logic::{
+        steps::verify::gauge,
+        survey::{MemberAnswer, observation::KnownMember},
+    },
 };
 
 #[derive(Deserialize)]

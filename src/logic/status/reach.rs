@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Health, MemberStatus, NoAnswer, NoAnswerKind, Status};
 use crate::{
+    base::words::list,
     cluster::{Cluster, quorum},
-    event::words::list,
 };
 
 /// The way by which a member was asked.

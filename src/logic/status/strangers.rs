@@ -2,11 +2,11 @@
 
 use super::{NoAnswer, NoAnswerKind, Status};
 use crate::{
+    base::words::list,
     cluster::ClusterId,
-    event::{observation::KnownMember, words::list},
     logic::{
         findings::{Diagnosis, Fix, Key, found, values},
-        survey::MemberAnswer,
+        survey::{MemberAnswer, observation::KnownMember},
     },
 };
 

@@ -7,11 +7,11 @@ use std::{
 
 use super::records::{Origin, Records};
 use crate::{
+    base::words::list,
     cluster::{
         Cluster, MemberName,
         firewall::{FirewallPolicy, Network},
     },
-    event::words::list,
     logic::{
         findings::{Diagnosis, Key, found, values},
         script::{Script, ScriptBuilder},

@@ -10,8 +10,8 @@ use super::{
     records::{Origin, Records},
 };
 use crate::{
+    base::words::{count, list},
     cluster::{MemberName, etcd::variable, secret_setting},
-    event::words::{count, list},
     logic::{
         findings::{Diagnosis, Key, found, values},
         reconcile::{folder_age::FolderAge, merge_difference},

@@ -6,13 +6,14 @@ use itertools::Itertools;
 
 use super::{Observed, records::Records};
 use crate::{
+    base::words::list,
     cluster::{Address, Cluster, Member, MemberName, fault_tolerance},
-    event::{observation::KnownMember, words::list},
     logic::{
         findings::{Diagnosis, Key, found, values, warning},
         reconcile::unlisted_member,
         record::change::{Difference, Subject},
         status::{MemberStatus, Status},
+        survey::observation::KnownMember,
     },
 };
 

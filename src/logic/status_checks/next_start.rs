@@ -6,8 +6,8 @@ use itertools::Itertools;
 
 use super::Observed;
 use crate::{
+    base::words::list,
     cluster::{MemberName, etcd::variable, secret_setting},
-    event::words::list,
     logic::{
         findings::{Diagnosis, Key, found, values},
         reconcile::folder_age::FolderAge,

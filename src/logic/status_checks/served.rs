@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    base::units::{TimeStyle, utc_time},
+    base::{
+        units::{TimeStyle, utc_time},
+        words::list,
+    },
     cluster::MemberName,
-    event::words::list,
     logic::{
         connect::Expiry,
         findings::{Diagnosis, Key, values, warning},

@@ -12,10 +12,9 @@ use itertools::Itertools;
 use super::{Assignment, backup::schedule::TIMER, files::DURABLE};
 use crate::{
     cluster::{Cluster, Digest, EtcdVersion},
-    event::Step,
     logic::{
         script::{
-            Script, ScriptBuilder, Task,
+            Script, ScriptBuilder, Step, Task,
             layout::{
                 APPLIED_RECORD, CLIENT_CERT, ENV_FILE, RELEASES_DIR, ROOT_USER_CERT, STATE_DIR,
             },

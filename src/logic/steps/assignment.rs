@@ -2,10 +2,9 @@
 
 use crate::{
     cluster::{Address, EtcdVersion},
-    event::Step,
     logic::{
         plan::{Action, CaStage, Change, ChangeKind},
-        script::Task,
+        script::{Step, Task},
         survey::records::{FileVersion, ReplacedValue, RestoreRecord},
     },
 };

@@ -10,19 +10,16 @@ use super::{
     },
     private_keys,
 };
-use crate::{
-    event::Step,
-    logic::{
-        script::{
-            LocalFile, Script, Task,
-            layout::{
-                CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, KEY_LEDGER, ROOT_USER_CERT,
-                ROOT_USER_KEY,
-            },
-            move_aside, task_name,
+use crate::logic::{
+    script::{
+        LocalFile, Script, Step, Task,
+        layout::{
+            CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, KEY_LEDGER, ROOT_USER_CERT,
+            ROOT_USER_KEY,
         },
-        survey::Facts,
+        move_aside, task_name,
     },
+    survey::Facts,
 };
 
 /// Returns the tasks that create `/etc/etcd` and copy the member's and the client's TLS files.

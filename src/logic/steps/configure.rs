@@ -7,16 +7,13 @@ pub mod etcdctl_profile;
 pub mod kept;
 
 use super::{NodeContext, NodeInputs, backup::schedule, files::write_atomically, firewall};
-use crate::{
-    event::Step,
-    logic::{
-        script::{
-            Script, Task,
-            layout::{self, CA, CERT, CLIENT_KEY, KEY},
-            task_name,
-        },
-        survey::facts::Data,
+use crate::logic::{
+    script::{
+        Script, Step, Task,
+        layout::{self, CA, CERT, CLIENT_KEY, KEY},
+        task_name,
     },
+    survey::facts::Data,
 };
 
 const STEP: Step = Step::Configure;

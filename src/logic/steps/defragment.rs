@@ -1,12 +1,9 @@
 //! Frees space in the database: compaction, and the defragmentation of one member.
 
 use super::backup::shell;
-use crate::{
-    event::Step,
-    logic::{
-        script::{Script, Task, task_name},
-        steps::{NodeContext, start::restart_guard},
-    },
+use crate::logic::{
+    script::{Script, Step, Task, task_name},
+    steps::{NodeContext, start::restart_guard},
 };
 
 /// Precedes the reason in the output of a failed script.

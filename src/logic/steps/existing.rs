@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::configure::kept::KeptSettings;
 use crate::{
     cluster::{ClusterId, MemberId, MemberName},
-    event::observation::KnownMember,
+    logic::survey::observation::KnownMember,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]

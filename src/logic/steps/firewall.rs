@@ -10,12 +10,9 @@ use itertools::Itertools;
 
 pub use self::plan::{FirewallPlan, NodeFirewall};
 use super::{NodeContext, files::DURABLE};
-use crate::{
-    event::Step,
-    logic::{
-        script::{Script, Task, task_name},
-        survey::firewall::{Firewall, READ_FIREWALL, Rule, describe},
-    },
+use crate::logic::{
+    script::{Script, Step, Task, task_name},
+    survey::firewall::{Firewall, READ_FIREWALL, Rule, describe},
 };
 
 /// Generous, because ufw needs one call for each rule, and each call starts Python.

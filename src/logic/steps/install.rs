@@ -4,6 +4,7 @@ pub mod apt;
 pub mod apt_cache;
 pub mod drop_in;
 pub mod peer_copy;
+pub mod remedy;
 mod remnants;
 pub mod tarball;
 
@@ -12,10 +13,7 @@ use std::time::Duration;
 pub use self::apt::parse_progress;
 use self::peer_copy::PeerCopy;
 use super::{NodeContext, preflight::obstacles};
-use crate::{
-    event::Step,
-    logic::script::{Script, Task, layout, task_name},
-};
+use crate::logic::script::{Script, Step, Task, layout, task_name};
 
 /// Returns the tasks that install etcd from an upstream release, a peer's packages, or apt.
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {

@@ -10,9 +10,8 @@ use std::time::Duration;
 use super::NodeInputs;
 use crate::{
     cluster::{Address, Cluster, EtcdVersion, Member, MemberId, PEER_PORT},
-    event::Step,
     logic::{
-        script::{Script, ScriptBuilder, Task, task_name},
+        script::{Script, ScriptBuilder, Step, Task, task_name},
         survey::Facts,
     },
 };

@@ -17,9 +17,8 @@ use super::{
     quota,
 };
 use crate::{
-    base::units,
+    base::{units, words},
     cluster::{Address, Cluster, Digest, Member, MemberName, kubeadm, releases::Feature},
-    event::{observation::NodeSeen, words},
     logic::{
         findings::{self, Diagnosis, FindingId, Key, Values, found, values, warning},
         machine_list,
@@ -36,6 +35,7 @@ use crate::{
             Facts,
             facts::{Data, PortState},
             listener::Listener,
+            observation::{Leadership, NodeSeen},
             obstacles::LocalUnit,
             process::Process,
             service::HiddenData,
@@ -533,6 +533,12 @@ pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
         ahead_ms: node.facts.ahead_ms,
         is_running: node.facts.etcd_runs(),
         traces: traces(node),
+        leadership: node.facts.running().map(|etcd| Leadership {
+            id: etcd.id,
+            leader: etcd.leader,
+            version: Some(etcd.version),
+            has_alarm: Some(etcd.is_full() || etcd.is_corrupt()),
+        }),
     }
 }
 

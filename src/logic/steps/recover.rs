@@ -13,12 +13,9 @@ use super::{
     start::{READ_UNIT, restart_guard},
     verify::Query,
 };
-use crate::{
-    event::Step,
-    logic::{
-        script::{Script, ScriptBuilder, Task, layout::client_pair, task_name},
-        survey::{inspect, response::DENIALS},
-    },
+use crate::logic::{
+    script::{Script, ScriptBuilder, Step, Task, layout::client_pair, task_name},
+    survey::{inspect, response::DENIALS},
 };
 
 /// Turns a member into a single-member cluster that keeps its data. `--force-new-cluster` must not

@@ -54,9 +54,10 @@ pub enum Defragment {
 }
 
 /// An [`Operation`] without its arguments, as the log names it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum OperationKind {
+    #[default]
     Apply,
     Restart,
     Replace,

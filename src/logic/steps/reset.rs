@@ -11,19 +11,16 @@ use super::{
     install::{apt, drop_in, tarball},
     private_keys,
 };
-use crate::{
-    event::Step,
-    logic::{
-        script::{
-            Script, Task,
-            layout::{
-                APPLIED_RECORD, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT,
-                ROOT_USER_KEY, STATE_DIR,
-            },
-            move_aside, task_name,
+use crate::logic::{
+    script::{
+        Script, Step, Task, Transition,
+        layout::{
+            APPLIED_RECORD, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT,
+            ROOT_USER_KEY, STATE_DIR,
         },
-        steps::{Operation, switch::file_functions},
+        move_aside, task_name,
     },
+    steps::{Operation, switch::file_functions},
 };
 
 const STEP: Step = Step::Reset;
@@ -80,6 +77,7 @@ fn stop_etcd() -> Task {
     Task::new(STEP, task_name::STOPPED, "Stop etcd", Script::new(probe), {
         Script::new("systemctl stop etcd\n").with_timeout(Duration::from_secs(100))
     })
+    .with_transition(Transition::Retired)
 }
 
 fn disable_etcd() -> Task {

@@ -1,10 +1,7 @@
 //! The tasks of a first setup, which a check probes too, and those of a reset.
 
 use super::{NodeContext, certificates, configure, install, reset, start};
-use crate::{
-    event::Step,
-    logic::script::{Script, Task, task_name},
-};
+use crate::logic::script::{Script, Step, Task, task_name};
 
 /// A node's tasks in one step, in order. A change to an existing cluster runs
 /// `reconcile::assigned_tasks` instead.

@@ -23,11 +23,10 @@ use super::{
 };
 use crate::{
     cluster::Member,
-    event::Step,
     logic::{
         plan::ChangeKind,
         script::{
-            Script, ScriptBuilder, Task,
+            Script, ScriptBuilder, Step, Task, Transition,
             layout::{CA, CLIENT_CA},
             task_name,
         },
@@ -161,6 +160,7 @@ pub(crate) fn start_etcd(node: &NodeContext<'_>) -> Task {
         probe_started(node).build(),
         change.build().with_timeout(restart_guard::TIMEOUT),
     )
+    .with_transition(Transition::Starting)
     .with_command("systemctl restart --no-block etcd")
     .with_undo("systemctl stop etcd\n")
     .after(first.filter(|first| **first != node.member.name).cloned())

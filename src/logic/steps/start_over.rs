@@ -6,11 +6,11 @@ use itertools::Itertools;
 
 use super::configure::{data_dir, env_file};
 use crate::{
+    base::words::list,
     cluster::Cluster,
-    event::{Step, words::list},
     logic::{
         script::{
-            Script, Task,
+            Script, Step, Task, Transition,
             layout::{ATTEMPT_NOTE, ENV_FILE},
             task_name,
         },
@@ -81,6 +81,7 @@ impl Teardown {
             names => format!("Stop {}", list(names)),
         };
         Task::new(Step::Reset, task_name::STOPPED, &title, probe.build(), change)
+            .with_transition(Transition::Retired)
     }
 
     pub fn move_aside(&self, cluster: &Cluster) -> Task {

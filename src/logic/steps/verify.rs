@@ -23,8 +23,7 @@ use openssl::base64::encode_block;
 use self::histogram::Histogram;
 use crate::{
     cluster::EtcdVersion,
-    event::Step,
-    logic::script::{Script, Task, layout::PROFILE, task_name},
+    logic::script::{Script, Step, Task, layout::PROFILE, task_name},
 };
 
 pub use self::{

@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use crate::{
     cluster::{Address, CLIENT_PORT, Member, PEER_PORT, url::Url},
-    event::observation::KnownMember,
+    logic::survey::observation::KnownMember,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

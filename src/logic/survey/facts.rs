@@ -17,11 +17,11 @@ use super::{
     wal,
 };
 use crate::{
+    base::words::capitalize,
     cluster::{
         Address, ClusterId, EtcdVersion, MemberId, PEER_PORT, Release, defaults::Defaults,
         releases::Feature, url::Url,
     },
-    event::words::capitalize,
     logic::{
         plan::{CertificateState, TlsProgress, Trust},
         script::{layout, quote},

@@ -10,8 +10,8 @@ use std::{
 };
 
 use crate::{
+    base::words,
     cluster::{CLIENT_PORT, PEER_PORT, firewall::Network},
-    event::words,
 };
 
 /// Defines the shell function `read_firewall ADDRESS`.

@@ -6,8 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     cluster::{ClusterId, EtcdVersion, MemberId, MemberName},
-    event::observation::KnownMember,
-    logic::plan::Access,
+    logic::{plan::Access, survey::observation::KnownMember},
 };
 
 /// Run logs, `--json` and `status --json` have each field, so add fields, and never rename one. A

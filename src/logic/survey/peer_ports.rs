@@ -1,6 +1,9 @@
 //! Tests from a member's node which of the other members are down, whether or not SSH reaches them.
 
-use crate::{cluster::url::Url, event::observation::KnownMember, logic::script::Script};
+use crate::{
+    cluster::url::Url,
+    logic::{script::Script, survey::observation::KnownMember},
+};
 
 const TEST_EACH: &str = r#"for target; do
   # shellcheck disable=SC2016 # bash expands it

@@ -14,7 +14,7 @@ use super::{
     response::DataHash,
     service::{HiddenData, Service},
 };
-use crate::event::{TaskId, observation::KnownMember};
+use crate::logic::{script::TaskId, survey::observation::KnownMember};
 
 /// By default, nothing has been asked.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -9,8 +9,7 @@ use serde_json::Value;
 
 use crate::{
     cluster::{ClusterId, MemberId, MemberName},
-    event::observation::KnownMember,
-    logic::survey::MemberAnswer,
+    logic::survey::{MemberAnswer, observation::KnownMember},
 };
 
 /// The response to `GET /version`.

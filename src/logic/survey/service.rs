@@ -18,8 +18,7 @@ use super::{
 use crate::{
     base::{bolt::Database, sanitize},
     cluster::{ClusterId, EtcdVersion, MemberId},
-    event::observation::KnownMember,
-    logic::script::Script,
+    logic::{script::Script, survey::observation::KnownMember},
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]

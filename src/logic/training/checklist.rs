@@ -5,12 +5,9 @@ use std::{collections::BTreeMap, sync::LazyLock};
 use serde::Deserialize;
 
 use crate::{
+    base::words::{capitalize, number},
     cluster::quorum,
-    event::{
-        Step, TaskId,
-        words::{capitalize, number},
-    },
-    logic::script::task_name,
+    logic::script::{Step, TaskId, task_name},
 };
 
 /// A task on the checklist.

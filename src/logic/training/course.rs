@@ -27,10 +27,10 @@ use self::{files::PREDICTIONS, source::TomlFile};
 use super::{exercise::Exercise, predictions::Question};
 use crate::{
     cluster::MemberName,
-    event::Step,
     logic::{
         machine_kind::MachineKind,
         record::syllabus::{Requirements, Syllabus},
+        script::Step,
     },
 };
 

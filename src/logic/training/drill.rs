@@ -8,10 +8,9 @@ use openssl::base64::encode_block;
 
 use crate::{
     cluster::{EtcdVersion, quorum},
-    event::Step,
     logic::{
         machine_kind::MachineKind,
-        script::{Script, Task, task_name},
+        script::{Script, Step, Task, task_name},
         steps::verify::ApiRequest,
         survey::response::RangeResponse,
     },

@@ -7,8 +7,10 @@ use itertools::Itertools;
 
 use crate::{
     cluster::MemberName,
-    event::{Step, state::TaskState},
-    logic::run_view::{RunView, node_steps::StepState},
+    logic::{
+        run_view::{RunView, node::TaskState, node_steps::StepState},
+        script::Step,
+    },
 };
 
 /// On a line of its own: the user did the task, and did it wrong.

@@ -4,11 +4,10 @@
 use super::feedback::{Feedback, WrongSetting};
 use crate::{
     cluster::MemberName,
-    event::{Step, TaskId},
     logic::{
         findings::{Diagnosis, FindingId, Key, Wording},
         record::mistake::{Mistake, Work},
-        script::task_name,
+        script::{Step, TaskId, task_name},
     },
 };
 

@@ -4,7 +4,7 @@
 
 use std::sync::LazyLock;
 
-use crate::{event::Step, logic::plan::ChangeKind};
+use crate::logic::{plan::ChangeKind, script::Step};
 
 /// The explanation of a step.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

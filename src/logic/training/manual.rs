@@ -13,12 +13,11 @@ use self::probes::with_exact_probe;
 pub use self::user::ShellUser;
 use crate::{
     cluster::Cluster,
-    event::Step,
     logic::{
         plan::{Change, ChangeKind},
         reconcile,
         script::{
-            Script, Task,
+            Script, Step, Task,
             layout::{PROFILE, profile_is_managed},
             move_aside, task_name,
         },

@@ -5,12 +5,12 @@ use std::{collections::BTreeMap, time::Duration};
 use serde::Deserialize;
 
 use crate::{
+    base::words::{capitalize, number},
     cluster::quorum,
-    event::{
-        Step,
-        words::{capitalize, number},
+    logic::{
+        record::prediction::AskedQuestion,
+        script::{Script, Step},
     },
-    logic::{record::prediction::AskedQuestion, script::Script},
 };
 
 #[derive(Debug, Deserialize)]

@@ -6,8 +6,8 @@ use super::{
     Progress, Update, error::BackupError, nodes::Nodes, nodes::SurveyedLogin, take::cluster_id,
 };
 use crate::{
+    base::words::count,
     cluster::{MemberName, releases},
-    event::words::count,
     logic::{
         steps::backup::{logins::LoginChange, restore, snapshot::Snapshot, v2::V2Api},
         survey::{Answer, Facts},

@@ -2,8 +2,11 @@
 
 use crate::{
     cluster::MemberName,
-    event::{Hint, Looked, Remedy, Step, TaskId},
-    logic::record::Entry,
+    logic::{
+        record::{Event, Hint, Looked},
+        script::{Step, TaskId},
+        steps::install::remedy::Remedy,
+    },
 };
 
 #[derive(Clone, Debug, PartialEq)]
@@ -70,7 +73,7 @@ pub enum RunCommand {
     /// Record a change of view, for replay.
     RecordView(Looked),
     /// Log what the front end did or saw after the verdict: an injected fault, or a poll.
-    Record(Vec<Entry>),
+    Record(Vec<Event>),
     Drill(DrillStep),
     /// Stop as soon as that is safe, and end the run.
     Leave,

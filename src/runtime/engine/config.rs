@@ -4,12 +4,15 @@ use std::{error::Error, io, path::PathBuf, sync::Arc};
 
 use super::{node::Node, policy::Policy, vault::Vault};
 use crate::{
-    cluster::{Cluster, ClusterId, ClusterName, Identity, MemberId, MemberName},
-    event::{FORMAT, Intent, MemberPlan, RunStarted, Step},
+    cluster::{
+        Cluster, ClusterId, ClusterName, Identity, MemberId, MemberName, MemberPlan,
+        application::Application,
+    },
     logic::{
         findings::Diagnosis,
         reconcile::KnownCluster,
-        script::LocalFile,
+        record::{FORMAT, Intent, RunStarted},
+        script::{LocalFile, Step},
         steps::{Operation, Request},
         training::course::Course,
     },
@@ -143,6 +146,9 @@ impl RunConfig {
             let id = *identity.members.get(&m.name)?;
             Some(MemberPlan { name: m.name.clone(), address: m.address, id })
         });
+        let (cluster, lab) = (&self.cluster, self.lab.as_ref());
+        let is_cluster_name = self.argument == self.cluster.name.as_str();
+
         RunStarted {
             format: FORMAT,
             quorate: env!("CARGO_PKG_VERSION").to_owned(),
@@ -155,6 +161,12 @@ impl RunConfig {
             members: members.collect(),
             steps: self.steps().to_vec(),
             frame: frame.to_owned(),
+            operation: self.request.operation.kind(),
+            installs_release: cluster.etcd.version.is_some(),
+            is_for_kubeadm: cluster.purpose.application().is_some_and(Application::uses_kubeadm),
+            student: lab.and_then(|lab| lab.student.clone()),
+            course: lab.map(|lab| lab.course.syllabus_on(self.policy.machines)),
+            argument: if is_cluster_name { None } else { Some(self.argument.clone()) },
         }
     }
 }

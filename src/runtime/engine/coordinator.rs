@@ -44,13 +44,13 @@ use super::{
     worker::Worker,
 };
 use crate::{
-    cluster::{MemberName, application::Application},
-    event::{Ended, Intent, RunEvent, Step},
+    cluster::MemberName,
     logic::{
         findings::{Diagnosis, FindingId, Findings, Tag},
         plan::{Change, ChangeKind, Reconciler},
-        record::{Detail, Entry, Record, change::PlannedChange, guidance::Pause},
+        record::{Ended, Event, Intent, Record, change::PlannedChange, guidance::Pause},
         run_view::RunView,
+        script::Step,
         steps::verify::measurement::proves_data_equal,
         survey::Facts,
     },
@@ -79,7 +79,7 @@ pub(super) struct Coordinator {
     /// When to check the user's work again.
     next_check: Option<Instant>,
     /// Waits here until the user asks for it, because it is long.
-    setup_scripts: Option<Entry>,
+    setup_scripts: Option<Event>,
     /// The result, once everything is done.
     verdict: Option<Ended>,
     /// The user has left the run.
@@ -157,9 +157,14 @@ impl Coordinator {
         messages: &Receiver<Message>,
     ) {
         debug_log::log_request(&self.config);
-        self.emit(self.start_entry());
+        let frame = format!("{}TEXT{}", frame::PROLOGUE, frame::EPILOGUE);
+        self.emit(Event::RunStarted(Box::new(self.config.start_event(&frame))));
         if self.start_workers(connector, cancel, inbox).is_err() {
-            self.emit(RunEvent::RunEnded { ended: Ended::Incomplete });
+            self.emit(Event::RunEnded {
+                ended: Ended::Incomplete,
+                continue_with: None,
+                has_proved_data_equal: false,
+            });
             return;
         }
         self.connector = Some(Arc::clone(connector));
@@ -167,7 +172,7 @@ impl Coordinator {
 
         let first = self.config.steps().first().copied().unwrap_or(Step::Preflight);
         for member in self.config.cluster.members.clone() {
-            self.emit(RunEvent::StepStarted { node: member.name, step: first });
+            self.emit(Event::StepStarted { node: member.name, step: first });
         }
 
         while !(self.dispatch_jobs() && self.is_over()) {
@@ -186,24 +191,6 @@ impl Coordinator {
         }
 
         self.shut_down();
-    }
-
-    /// The run's first event, with the operation that the user has requested.
-    fn start_entry(&self) -> Entry {
-        let config = &self.config;
-        let (cluster, lab) = (&config.cluster, config.lab.as_ref());
-        let started = config.start_event(&format!("{}TEXT{}", frame::PROLOGUE, frame::EPILOGUE));
-        let is_cluster_name = config.argument == config.cluster.name.as_str();
-
-        let operation = Detail::Operation {
-            kind: config.request.operation.kind(),
-            installs_release: cluster.etcd.version.is_some(),
-            is_for_kubeadm: cluster.purpose.application().is_some_and(Application::uses_kubeadm),
-            student: lab.and_then(|lab| lab.student.clone()),
-            course: lab.map(|lab| Box::new(lab.course.syllabus_on(config.policy.machines))),
-            argument: if is_cluster_name { None } else { Some(config.argument.clone()) },
-        };
-        Entry::new(RunEvent::RunStarted(started), operation)
     }
 
     fn time_to_next_timer(&self) -> Duration {
@@ -229,7 +216,8 @@ impl Coordinator {
         }
 
         let ended = self.verdict.unwrap_or(Ended::Incomplete);
-        self.emit(self.verdict_entry(RunEvent::RunEnded { ended }, ended));
+        let (continue_with, has_proved_data_equal) = self.verdict_details(ended);
+        self.emit(Event::RunEnded { ended, continue_with, has_proved_data_equal });
 
         for (jobs, thread) in mem::take(&mut self.workers).into_values() {
             drop(jobs);
@@ -245,7 +233,8 @@ impl Coordinator {
             let ended = self.add_status_findings(ended);
             self.verdict = Some(ended);
             if self.config.keep_open && !self.leaving {
-                self.emit(self.verdict_entry(RunEvent::Judged { ended }, ended));
+                let (continue_with, has_proved_data_equal) = self.verdict_details(ended);
+                self.emit(Event::Judged { ended, continue_with, has_proved_data_equal });
             }
         }
         if self.config.keep_open && !self.leaving {
@@ -470,12 +459,12 @@ impl Coordinator {
     /// Reports what Preflight has found. Returns whether a finding stops the run.
     fn report_preflight(&mut self, overview: &Overview) -> bool {
         if overview.has_no_cluster() {
-            self.emit(Entry::new(RunEvent::Unknown, Detail::NoCluster));
+            self.emit(Event::NoCluster);
         }
 
         let (expiry, findings) = evaluate::before_run(&self.config, overview);
         if let Some(observation) = expiry {
-            self.emit(RunEvent::Seen { what: observation });
+            self.emit(Event::Seen { what: observation });
         }
 
         // While another run is changing the nodes, the surveys may be stale, and its lock is the finding.
@@ -526,14 +515,14 @@ impl Coordinator {
         }
 
         if self.config.intent == Intent::Up {
-            self.emit(evaluate::numbered_plan(&self.config, overview));
+            self.emit_all(evaluate::numbered_plan(&self.config, overview));
             if !reconciles && !self.config.approved {
                 self.setup_scripts = Some(evaluate::setup_scripts(&self.config, overview));
             }
         }
-        self.emit(RunEvent::Ready);
+        self.emit(Event::Ready);
         if self.config.approved {
-            self.emit(RunEvent::Went);
+            self.emit(Event::Went);
         }
     }
 
@@ -568,18 +557,17 @@ impl Coordinator {
     }
 
     /// Emits an event from another thread, after the buffered output that precedes it.
-    fn forward_event(&mut self, entry: Entry) {
-        let event = entry.event.clone();
-        if let RunEvent::Output { node, .. }
-        | RunEvent::TaskEnded { node, .. }
-        | RunEvent::TaskUndone { node, .. } = &event
+    fn forward_event(&mut self, event: Event) {
+        if let Event::Output { node, .. }
+        | Event::TaskEnded { node, .. }
+        | Event::TaskUndone { node, .. } = &event
         {
             let output = self.outputs.flush(node);
             self.emit_all(output);
         }
 
-        self.emit(entry);
-        if let RunEvent::Drill { what: drill_event } = &event {
+        self.emit(event.clone());
+        if let Event::Drill { what: drill_event } = &event {
             self.handle_drill_event(drill_event);
         }
     }
@@ -595,14 +583,12 @@ impl Coordinator {
         ended
     }
 
-    /// Attaches the command that continues an unfinished run, or else what the run has proved.
-    fn verdict_entry(&self, event: RunEvent, ended: Ended) -> Entry {
+    /// The command that continues an unfinished run, or else whether the data is proved equal.
+    fn verdict_details(&self, ended: Ended) -> (Option<String>, bool) {
         if self.config.is_mutating() && ended != Ended::Well {
-            Entry::new(event, Detail::Unfinished { command: self.advice().command() })
-        } else if proves_data_equal(&self.state, &self.run.measurements) {
-            Entry::new(event, Detail::DataEqual)
+            (Some(self.advice().command()), false)
         } else {
-            event.into()
+            (None, proves_data_equal(&self.state, &self.run.measurements))
         }
     }
 
@@ -614,20 +600,20 @@ impl Coordinator {
         self.emit_all(findings);
     }
 
-    fn emit_all(&mut self, entries: impl IntoIterator<Item = impl Into<Entry>>) {
+    fn emit_all(&mut self, entries: impl IntoIterator<Item = impl Into<Event>>) {
         for entry in entries {
             self.emit(entry);
         }
     }
 
-    fn emit(&mut self, entry: impl Into<Entry>) {
+    fn emit(&mut self, entry: impl Into<Event>) {
         let mut entry = entry.into();
-        if let Some(Detail::Diagnosis(diagnosis)) = entry.detail.as_deref() {
-            entry = self.advice().adapt(self.with_replace_advice(diagnosis.clone())).into();
+        if let Event::Found { finding } = entry {
+            entry = self.advice().adapt(self.with_replace_advice(finding.diagnosis)).into();
         }
 
         // A warning about the lock has to come before the run's last event.
-        self.update_lock(&entry.event);
+        self.update_lock(&entry);
 
         let ms = u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
         let record = Record::new(ms, entry);

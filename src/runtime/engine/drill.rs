@@ -15,8 +15,7 @@ use self::context::ClientContext;
 use super::{config::RunConfig, connector::Connector, message::Message};
 use crate::{
     cluster::{EtcdVersion, Member, MemberName},
-    event::drill::Drilled,
-    logic::training::drill,
+    logic::{record::drill::Drilled, training::drill},
     runtime::{
         engine::etcd::identity::TlsIdentity,
         ssh::{Host, HostError},

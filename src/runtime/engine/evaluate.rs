@@ -12,7 +12,6 @@ use std::{collections::BTreeMap, path::Path, sync::Arc};
 
 use crate::{
     cluster::{Digest, MemberName},
-    event::{Ended, Intent, Observation, RunEvent, StepOutcome, observation::KnownMember},
     logic::{
         connect::{client_network, members_ca::MembersCa},
         findings::{
@@ -21,7 +20,7 @@ use crate::{
         },
         plan::{ChangeKind, Plan, Reason, Rules, Scope},
         reconcile::{self, Assessment, Inputs, KnownCluster, as_found},
-        record::{Detail, Entry, release_note::ReleaseNote},
+        record::{Ended, Event, Intent, Observation, StepOutcome, release_note::ReleaseNote},
         render::plan_text::{Basis, PlanText, review},
         run_view::RunView,
         script::quote,
@@ -32,7 +31,7 @@ use crate::{
                 verdict::{RunResults, is_success},
             },
         },
-        survey::{Facts, records::FileVersion},
+        survey::{Facts, observation::KnownMember, records::FileVersion},
     },
     runtime::engine::{
         config::RunConfig,
@@ -340,8 +339,8 @@ pub fn existing_cluster(config: &RunConfig, overview: &Overview) -> Option<Obser
 }
 
 /// The plan with its number, as `quorate plan --live` shows it for a review.
-pub fn numbered_plan(config: &RunConfig, overview: &Overview) -> Entry {
-    let event = with_plan_text(config, overview, |plan| RunEvent::Numbered {
+pub fn numbered_plan(config: &RunConfig, overview: &Overview) -> Vec<Event> {
+    let event = with_plan_text(config, overview, |plan| Event::Numbered {
         plan: plan.number(),
         text: plan.ticket(),
         files: plan.files().to_vec(),
@@ -349,29 +348,28 @@ pub fn numbered_plan(config: &RunConfig, overview: &Overview) -> Entry {
 
     let notes =
         reconcile::release_notes(&config.cluster, &overview.surveys, &overview.plan.changes);
-    if notes.is_empty() { event.into() } else { Entry::new(event, Detail::ReleaseNotes { notes }) }
+    if notes.is_empty() { vec![event] } else { vec![event, Event::ReleaseNotes { notes }] }
 }
 
 /// The scripts of every step of a setup, as `quorate plan --live -v` prints them.
-pub fn setup_scripts(config: &RunConfig, overview: &Overview) -> Entry {
-    let scripts = with_plan_text(config, overview, |plan| {
+pub fn setup_scripts(config: &RunConfig, overview: &Overview) -> Event {
+    with_plan_text(config, overview, |plan| {
         let tasks = plan.steps().into_iter().flat_map(|(_, tasks)| tasks);
         let commands = plan.tasks_by_node().into_iter().map(|(node, tasks)| {
             (node, tasks.into_iter().filter_map(|task| task.command.or(task.caption)).collect())
         });
-        Detail::SetupScripts {
+        Event::SetupScripts {
             tasks: tasks.map(|(node, task)| (node.clone(), task)).collect(),
             commands: commands.collect(),
         }
-    });
-    Entry::new(RunEvent::Unknown, scripts)
+    })
 }
 
 /// The only release note of a check, because users turn authentication on without a plan.
-pub fn authentication_note(config: &RunConfig, overview: &Overview) -> Option<Entry> {
+pub fn authentication_note(config: &RunConfig, overview: &Overview) -> Option<Event> {
     let mut notes = reconcile::release_notes(&config.cluster, &overview.surveys, &[]);
     notes.retain(|note| matches!(note, ReleaseNote::WeakAuthentication(_)));
-    (!notes.is_empty()).then(|| Entry::new(RunEvent::Unknown, Detail::ReleaseNotes { notes }))
+    (!notes.is_empty()).then(|| Event::ReleaseNotes { notes })
 }
 
 /// Stops the run if the plan has changed since it was reviewed.

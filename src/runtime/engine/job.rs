@@ -5,14 +5,17 @@ use std::{collections::BTreeSet, time::Duration};
 use super::scheduler::HashRequest;
 use crate::{
     cluster::MemberName,
-    event::{Remedy, Step, TaskId, TaskOutcome},
     logic::{
         diagnose::evidence::Evidence,
         findings::Diagnosis,
-        script::Task,
+        record::TaskOutcome,
+        script::{Step, Task, TaskId},
         steps::{
             SurveyedNode,
-            install::peer_copy::{Deb, MissingItem, PeerCopy},
+            install::{
+                peer_copy::{Deb, MissingItem, PeerCopy},
+                remedy::Remedy,
+            },
         },
     },
 };

@@ -3,14 +3,15 @@
 use super::{command::RunCommand, job::JobResult};
 use crate::{
     cluster::MemberName,
-    event::TaskId,
-    logic::{record::Entry, steps::verify::measurement::Measurement, survey::Facts},
+    logic::{
+        record::Event, script::TaskId, steps::verify::measurement::Measurement, survey::Facts,
+    },
 };
 
 #[derive(Debug)]
 pub enum Message {
     /// An event to pass on to the front end.
-    Event(Entry),
+    Event(Event),
     /// A line of output from a task.
     Line(MemberName, TaskId, String),
     /// A failed node's fresh facts, for comparison with its peers. The flag is whether its package

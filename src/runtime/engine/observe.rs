@@ -22,12 +22,12 @@ use super::{
 use crate::{
     base::parallel::in_parallel,
     cluster::{Cluster, Etcd, Member, MemberName},
-    event::{Intent, Step},
     logic::{
         diagnose::common_mistakes,
         findings::{Diagnosis, FindingId},
         reconcile::KnownCluster,
-        script::{Script, Task, task::probe_passed},
+        record::Intent,
+        script::{Script, Step, Task, task::probe_passed},
         steps::{
             NodeContext, NodeFiles, SurveyedNode,
             install::tarball::{self, CAN_INSTALL_CA_BUNDLE, CANNOT_DOWNLOAD, RelayedArchive},

@@ -21,8 +21,10 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::{Intent, Step, StepOutcome},
-    logic::script::Task,
+    logic::{
+        record::{Intent, StepOutcome},
+        script::{Step, Task},
+    },
 };
 
 /// Returns the next action for each idle node. Empty if all nodes are waiting or done.

@@ -22,7 +22,6 @@ use std::{
 use self::{route::Detour, tunnels::Tunnels};
 use crate::{
     cluster::{Address, Cluster, EtcdVersion, Member, MemberName},
-    event::observation::KnownMember,
     logic::{
         diagnose::{
             evidence::{self, Evidence},
@@ -38,6 +37,7 @@ use crate::{
         survey::{
             MemberAnswer,
             journal::{self, JournalTail},
+            observation::KnownMember,
             records::RecordedState,
         },
     },

@@ -19,10 +19,11 @@ use self::fake_host::*;
 use super::*;
 use crate::{
     cluster::MemberName,
-    event::{Ended, Intent, RunEvent, Step, StepOutcome, TaskOutcome},
     logic::{
+        record::{Ended, Event, Intent, StepOutcome, TaskOutcome},
         render::plan_text::{Basis, PlanText},
-        run_view::RunView,
+        run_view::{RunPhase, RunView},
+        script::Step,
     },
     runtime::ssh::HostError,
 };
@@ -38,7 +39,7 @@ fn promise_1_only_the_logged_scripts_run() {
     let mut shown = BTreeSet::new();
 
     run(config, &world, no_faults(), |event, _| {
-        if let RunEvent::Planned { tasks, .. } = event {
+        if let Event::Planned { tasks, .. } = event {
             shown.extend(tasks.iter().flat_map(|t| [t.holds.clone(), t.change.clone()]));
         }
     });
@@ -61,11 +62,11 @@ fn promise_3_nothing_is_changed_before_go() {
     let config = RunConfig { approved: false, ..config(dir.path()) };
     let world = Arc::new(FakeCluster::new(&config));
     let (state, ended) = run(config, &world, no_faults(), |event, commands| {
-        if *event == RunEvent::Ready {
+        if *event == Event::Ready {
             commands.send(RunCommand::Stop { at_once: false }).unwrap();
         }
     });
-    assert!(state.ready && !state.went);
+    assert!(state.phase == RunPhase::Review);
     assert_eq!((world.applied_changes(), ended), (vec![], Ended::Stopped));
 }
 
@@ -81,7 +82,7 @@ fn each_task_is_applied_once_and_then_probed() {
         let setup_steps = [Step::Certificates, Step::Install, Step::Configure, Step::Start];
         let done = outcomes(node).iter().filter(|(_, o)| *o == StepOutcome::Done).count();
         assert_eq!(done, setup_steps.len(), "{:?}", outcomes(node));
-        let changed = |t: &&crate::event::state::TaskState| {
+        let changed = |t: &&crate::logic::run_view::node::TaskState| {
             matches!(t.outcome, Some((TaskOutcome::Changed, _)))
         };
         assert_eq!(node.tasks.iter().filter(changed).count(), node.tasks.len());
@@ -142,7 +143,9 @@ fn a_task_that_always_loses_its_connection_is_given_up_and_named() {
 
     let node = state.node(&"icc-etcd-2".parse().unwrap()).unwrap();
     assert_eq!(node.outcome(Step::Install), Some(StepOutcome::Failed));
-    let crate::event::state::Link::Lost(reason) = &node.link else { panic!("{:?}", node.link) };
+    let crate::logic::run_view::node::Link::Lost(reason) = &node.link else {
+        panic!("{:?}", node.link)
+    };
     assert!(reason.starts_with("the task \"Install") && reason.ends_with("reset"), "{reason}");
     assert!(state.findings.iter().any(|f| f.id == "connection-lost"), "{:?}", state.findings);
 }
@@ -211,11 +214,11 @@ fn a_panic_fails_only_its_node() {
 
     let (state, _) = run(config, &world, behavior, |event, commands| {
         match event {
-            RunEvent::Lost { reason, .. } => {
+            Event::Lost { reason, .. } => {
                 assert!(reason.contains("internal error"), "{reason}");
                 lost += 1;
             }
-            RunEvent::StepEnded { node, step: Step::Certificates, .. } => {
+            Event::StepEnded { node, step: Step::Certificates, .. } => {
                 ended.insert(node.clone());
             }
             _ => return,
@@ -249,10 +252,10 @@ fn a_stop_begins_no_new_change() {
     });
 
     let (state, ended) = run(config, &world, behavior, |event, commands| match event {
-        RunEvent::TaskStarted { task, .. } if task.name == "packages" => {
+        Event::TaskStarted { task, .. } if task.name == "packages" => {
             let _ = commands.send(RunCommand::Stop { at_once: false });
         }
-        RunEvent::StopAsked { .. } => {
+        Event::StopAsked { .. } => {
             *gate.0.lock().unwrap() = true;
             gate.1.notify_all();
         }
@@ -272,11 +275,11 @@ fn run_until_stops_at_the_given_step() {
     let mut ended_certificates = 0;
 
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
-        RunEvent::Ready => {
+        Event::Ready => {
             let one = names.iter().take(1).cloned().collect();
             commands.send(RunCommand::RunUntil { nodes: one, step: Step::Certificates }).unwrap();
         }
-        RunEvent::StepEnded { step: Step::Certificates, .. } => {
+        Event::StepEnded { step: Step::Certificates, .. } => {
             ended_certificates += 1;
             commands.send(RunCommand::Stop { at_once: false }).unwrap();
         }
@@ -320,7 +323,7 @@ fn promise_8_a_log_replays_to_the_state_it_recorded() {
     for record in &run.events {
         live.apply(&record);
         log += &(serde_json::to_string(&record).unwrap() + "\n");
-        if matches!(record.event, RunEvent::RunEnded { .. }) {
+        if matches!(record.event, Event::RunEnded { .. }) {
             break;
         }
     }
@@ -347,14 +350,14 @@ fn an_open_run_accepts_a_retry_after_its_verdict() {
     let mut retried = 0;
 
     let (state, ended) = run(config, &world, behavior, |event, commands| match event {
-        RunEvent::Judged { ended } => {
+        Event::Judged { ended, .. } => {
             verdicts.push(*ended);
             let mut broken = broken.lock().unwrap();
             let command = if *broken { RunCommand::Retry(node.clone()) } else { RunCommand::Leave };
             *broken = false;
             commands.send(command).unwrap();
         }
-        RunEvent::Retried { .. } => retried += 1,
+        Event::Retried { .. } => retried += 1,
         _ => {}
     });
 
@@ -373,18 +376,18 @@ fn a_drill_is_refused_on_an_unhealthy_cluster() {
 
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         // Fake hosts run no etcd, so the cluster is unhealthy.
-        RunEvent::Judged { .. } => {
+        Event::Judged { .. } => {
             let step = DrillStep::Stop { node: node.clone(), typed: None };
             commands.send(RunCommand::Drill(step)).unwrap();
         }
-        RunEvent::Drill { what: crate::event::drill::Drilled::Refused { .. } } => {
+        Event::Drill { what: crate::logic::record::drill::Drilled::Refused { .. } } => {
             refused += 1;
             commands.send(RunCommand::Leave).unwrap();
         }
         _ => {}
     });
 
-    assert_eq!((refused, state.state.drill), (1, None));
+    assert_eq!((refused, state.drill), (1, None));
     let is_drill = |script: &String| script.contains("quorate-drill");
     assert!(!world.executed.lock().unwrap().iter().any(|(_, script)| is_drill(script)));
 }

@@ -28,7 +28,6 @@ use crate::{
     cluster::{
         Cluster, ClusterId, Digest, Etcd, MemberName, Secret, etcd::Source, extra_name::ExtraName,
     },
-    event::observation::KnownMember,
     logic::{
         connect::client_status::ClientStatus,
         reconcile::folder_age::{FolderVersion, LastRun},
@@ -36,7 +35,7 @@ use crate::{
         steps::{
             ClientFiles, NodeFiles, RootUserFiles, backup::schedule, private_keys::FolderKeys,
         },
-        survey::records::FileVersion,
+        survey::{observation::KnownMember, records::FileVersion},
     },
     pki::{client::Client, extra_names, files, pem::normalize, root_user, trust},
     runtime::ssh::https::TlsClient,

@@ -23,10 +23,9 @@ use super::{
 };
 use crate::{
     cluster::{EtcdVersion, Member, MemberName},
-    event::{Intent, Observation, RunEvent},
     logic::{
         findings::Diagnosis,
-        record::Entry,
+        record::{Event, Intent, Observation},
         script::Script,
         steps::verify::{
             self, Query,
@@ -78,7 +77,7 @@ enum QueryOutcome {
     NoResponse,
 }
 
-type EventSink<'a> = dyn FnMut(Entry) + 'a;
+type EventSink<'a> = dyn FnMut(Event) + 'a;
 
 /// A replaceable SSH connection to the member's node.
 pub struct NodeConnection<'a> {
@@ -298,14 +297,14 @@ impl Verifier {
     ) -> QueryOutcome {
         let Reply { answer: seen, metrics } = reply;
         let is_rejected = seen.has_other_ca;
-        emit(RunEvent::Seen { what: Observation::Member(seen) }.into());
+        emit(Event::Seen { what: Observation::Member(seen) }.into());
 
         measurement.quota_bytes = metrics.quota_bytes;
         measurement.revisions = metrics.revisions;
         measurement.strain_metrics = Some(metrics.strain);
         if let Some((p99_us, samples)) = metrics.fsync {
             let node = self.member.name.clone();
-            emit(RunEvent::Seen { what: Observation::Fsync { node, p99_us, of: samples } }.into());
+            emit(Event::Seen { what: Observation::Fsync { node, p99_us, of: samples } }.into());
         }
 
         if is_rejected { QueryOutcome::CertificateRejected } else { QueryOutcome::Responded }
@@ -324,7 +323,7 @@ impl Verifier {
     ) -> Result<JobResult, HostError> {
         match result {
             Ok(result) => {
-                emit(RunEvent::Seen { what: seen(self.member.name.clone()) }.into());
+                emit(Event::Seen { what: seen(self.member.name.clone()) }.into());
                 Ok(result)
             }
             Err(RequestError::Node(error)) if is_fatal(&error) => Err(error),

@@ -37,9 +37,8 @@ use super::{
 };
 use crate::{
     cluster::{EtcdVersion, Member},
-    event::RunEvent,
     logic::{
-        record::Entry,
+        record::Event,
         script::Script,
         steps::install::tarball::RelayedArchive,
         survey::{Answer, readiness::Readiness},
@@ -220,7 +219,7 @@ impl Worker {
         }
     }
 
-    fn emit(&self, entry: impl Into<Entry>) {
+    fn emit(&self, entry: impl Into<Event>) {
         // The channel closes only during shutdown.
         let _ = self.reports.send(Message::Event(entry.into()));
     }
@@ -237,7 +236,7 @@ impl Worker {
         }
 
         let started_at = Instant::now();
-        self.emit(RunEvent::Connecting { node: self.member.name.clone() });
+        self.emit(Event::Connecting { node: self.member.name.clone() });
         match self.connector.connect(&self.member, &self.cancel) {
             Ok(connection) => {
                 self.use_connection(connection, started_at);
@@ -265,7 +264,7 @@ impl Worker {
         self.lock.held = false;
         self.ever_connected = true;
 
-        self.emit(RunEvent::Connected {
+        self.emit(Event::Connected {
             node: self.member.name.clone(),
             user,
             root: root.to_string(),

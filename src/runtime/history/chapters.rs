@@ -7,8 +7,13 @@ use std::{
 
 use crate::{
     cluster::MemberName,
-    event::{Ended, Intent, Observation, RunEvent, Step, StepOutcome, drill::Drilled},
-    logic::record::{Detail, Record, prediction::PredictionEvent, wizard::WizardPage},
+    logic::{
+        record::{
+            Ended, Event, Intent, Observation, Record, StepOutcome, drill::Drilled,
+            prediction::PredictionEvent, wizard::WizardPage,
+        },
+        script::Step,
+    },
 };
 
 const MAX_FINDING_CHAPTERS: usize = 20;
@@ -93,8 +98,6 @@ enum Lead {
     /// Its first start, until the user opens a lesson or a checklist.
     #[default]
     Run,
-    /// Its first start, whatever the user looks at.
-    Changes,
     /// The lesson or the checklist on the screen.
     View,
     /// The slowest node, after the user has left those for the progress page.
@@ -103,40 +106,40 @@ enum Lead {
 
 impl ChapterBuilder {
     /// Adds a chapter if the record starts one.
-    pub(super) fn apply(&mut self, ms: u64, Record { event, detail, .. }: &Record) {
+    pub(super) fn apply(&mut self, ms: u64, Record { event, .. }: &Record) {
         while let Some((tick_ms, step)) = self.ticks.pop_if(|(tick_ms, _)| *tick_ms < ms) {
             self.include_tick(tick_ms, step);
         }
 
-        if let Some(Detail::Wizard(answers)) = detail.as_deref() {
+        if let Event::Wizard(answers) = event {
             return self.insert_wizard_page(ms, answers.page);
         }
         self.all.extend(self.postponed.take().map(|step| Chapter { ms, ..step }));
         self.forget_repeated_steps(event);
 
-        if let Some(Detail::Prediction(PredictionEvent::Asked(_))) = detail.as_deref()
+        if let Event::Prediction(PredictionEvent::Asked(_)) = event
             && self.is_in(&["end"])
         {
             self.after_result.get_or_insert(Chapter::new(ms, "Prediction", "prediction"));
         }
 
         // A run that was left long after its verdict has no second result.
-        if matches!(event, RunEvent::RunEnded { .. }) && std::mem::take(&mut self.judged) {
+        if matches!(event, Event::RunEnded { .. }) && std::mem::take(&mut self.judged) {
             return;
         }
-        self.judged |= matches!(event, RunEvent::Judged { .. });
-        self.judged &= !matches!(event, RunEvent::Retried { .. });
+        self.judged |= matches!(event, Event::Judged { .. });
+        self.judged &= !matches!(event, Event::Retried { .. });
 
-        if !self.follow_screen(ms, event, detail.as_deref()) {
+        if !self.follow_screen(ms, event) {
             self.add_chapter_for(ms, event);
         }
     }
 
     /// A student does the steps in any order, and each one many times. Returns whether that has
     /// dealt with the event.
-    fn follow_screen(&mut self, ms: u64, event: &RunEvent, detail: Option<&Detail>) -> bool {
-        match (event, detail) {
-            (RunEvent::Looked(view), Some(Detail::ChapterView)) if self.lead != Lead::Changes => {
+    fn follow_screen(&mut self, ms: u64, event: &Event) -> bool {
+        match event {
+            Event::Looked(view) if view.leads_chapters => {
                 if view.guided {
                     self.lead = Lead::View;
                     self.ticks.clear();
@@ -145,10 +148,10 @@ impl ChapterBuilder {
                     self.lead = Lead::SlowestNode;
                 }
             }
-            (RunEvent::StepStarted { node, step }, _) => {
+            Event::StepStarted { node, step } => {
                 self.node_steps.insert(node.clone(), *step);
             }
-            (RunEvent::StepEnded { node, step, outcome, .. }, _) => {
+            Event::StepEnded { node, step, outcome, .. } => {
                 let next = Step::BOOTSTRAP.into_iter().find(|next| next > step);
                 let next = next.filter(|_| *outcome != StepOutcome::Failed);
                 self.node_steps.insert(node.clone(), next.unwrap_or(*step));
@@ -159,7 +162,7 @@ impl ChapterBuilder {
         let slowest = self.node_steps.values().min().filter(|_| self.lead == Lead::SlowestNode);
         if let Some(step) = slowest {
             // A chapter includes its last tick.
-            let ms = ms + u64::from(matches!(event, RunEvent::StepEnded { .. }));
+            let ms = ms + u64::from(matches!(event, Event::StepEnded { .. }));
             self.show_step(ms, Step::Certificates.max(*step));
         }
         matches!(self.lead, Lead::View | Lead::SlowestNode)
@@ -175,45 +178,45 @@ impl ChapterBuilder {
         }
     }
 
-    fn add_chapter_for(&mut self, ms: u64, event: &RunEvent) {
+    fn add_chapter_for(&mut self, ms: u64, event: &Event) {
         match event {
             // Connecting to the nodes counts as part of the first step.
-            RunEvent::RunStarted(started) => {
+            Event::RunStarted(started) => {
                 self.start_run(ms, started.steps.first().copied().unwrap_or(Step::Preflight));
             }
             // A change repeats its steps for each member, so only a setup has a last tick.
-            RunEvent::StepEnded { step, .. } if !self.has_found_cluster => {
+            Event::StepEnded { step, .. } if !self.has_found_cluster => {
                 self.ticks.push((ms, *step));
             }
-            RunEvent::StepStarted { step, .. } => self.start_step(ms, *step),
+            Event::StepStarted { step, .. } => self.start_step(ms, *step),
             // In a guided run, the chapter starts with the step's lesson, before any task runs.
-            RunEvent::Looked(looked) if looked.guided => self.start_step(ms, looked.step),
-            RunEvent::Went if self.is_in(&["ready"]) => {
+            Event::Looked(looked) if looked.guided => self.start_step(ms, looked.step),
+            Event::Went if self.is_in(&["ready"]) => {
                 self.approved_ms = Some(ms);
             }
-            RunEvent::Ready => {
+            Event::Ready => {
                 self.shown_step = None;
                 self.push(ms, "Review", "ready");
             }
-            RunEvent::Drill { what: Drilled::Began { .. } } => {
+            Event::Drill { what: Drilled::Began { .. } } => {
                 self.awaits_restart = true;
                 self.push(ms, "Drill", "drill");
             }
             // Members that are restarted together share a chapter.
-            RunEvent::Drill { what: Drilled::Starting { .. } }
+            Event::Drill { what: Drilled::Starting { .. } }
                 if std::mem::take(&mut self.awaits_restart) =>
             {
                 self.push(ms, "Drill: the restart", "drill-restart");
             }
-            RunEvent::Marked { text } => self.push(ms, text, text),
-            RunEvent::Found { finding }
+            Event::Marked { text } => self.push(ms, text, text),
+            Event::Found { finding }
                 if self.seen_findings.len() < MAX_FINDING_CHAPTERS
                     && self.seen_findings.insert(finding.id.clone()) =>
             {
                 self.push(ms, &finding.says, &finding.id);
             }
             // An end that follows a drill belongs to the drill's chapter.
-            RunEvent::Judged { ended } | RunEvent::RunEnded { ended }
+            Event::Judged { ended, .. } | Event::RunEnded { ended, .. }
                 if !self.is_in(&RESULT_KEYS) =>
             {
                 self.add_result(ms, *ended);
@@ -244,23 +247,25 @@ impl ChapterBuilder {
     }
 
     /// Every run passes through the steps, but only a new setup or change gets their chapters again.
-    fn forget_repeated_steps(&mut self, event: &RunEvent) {
+    fn forget_repeated_steps(&mut self, event: &Event) {
         match event {
-            RunEvent::RunStarted(started) => {
+            Event::RunStarted(started) => {
                 let follows_reset = self.intent.replace(started.intent) == Some(Intent::Reset);
                 self.seen_steps.retain(|step| !follows_reset && *step != Step::Members);
                 self.has_found_cluster = false;
                 self.lead = Lead::Run;
                 self.node_steps.clear();
             }
-            RunEvent::Seen { what: Observation::Node(seen) } => {
+            Event::Seen { what: Observation::Node(seen) } => {
                 self.has_found_cluster |= seen.is_running;
             }
-            RunEvent::Seen { what: Observation::Changes { changes } } if !changes.is_empty() => {
+            Event::Seen { what: Observation::Changes { remaining, .. } }
+                if !remaining.is_empty() =>
+            {
                 self.has_found_cluster = true;
-                self.lead = Lead::Changes;
+                self.lead = Lead::Run;
             }
-            RunEvent::Ready if self.intent == Some(Intent::Up) && !self.has_found_cluster => {
+            Event::Ready if self.intent == Some(Intent::Up) && !self.has_found_cluster => {
                 self.seen_steps.retain(|step| *step == Step::Preflight);
             }
             _ => {}
@@ -317,8 +322,7 @@ mod tests {
     use itertools::Itertools;
 
     use super::*;
-    use crate::event::Looked;
-    use crate::runtime::history::run_log_reader::parse_event;
+    use crate::logic::record::Looked;
 
     #[test]
     fn a_drill_is_a_chapter_without_a_second_end() {
@@ -330,11 +334,25 @@ mod tests {
             back_s: 60,
         };
         for (ms, event) in [
-            (10, RunEvent::Ready),
-            (20, RunEvent::Judged { ended: Ended::Well }),
-            (30, RunEvent::Drill { what: began }),
-            (40, RunEvent::Drill { what: Drilled::Ended }),
-            (50, RunEvent::RunEnded { ended: Ended::Well }),
+            (10, Event::Ready),
+            (
+                20,
+                Event::Judged {
+                    ended: Ended::Well,
+                    continue_with: None,
+                    has_proved_data_equal: false,
+                },
+            ),
+            (30, Event::Drill { what: began }),
+            (40, Event::Drill { what: Drilled::Ended }),
+            (
+                50,
+                Event::RunEnded {
+                    ended: Ended::Well,
+                    continue_with: None,
+                    has_proved_data_equal: false,
+                },
+            ),
         ] {
             chapters.apply(ms, &Record::new(ms, event));
         }
@@ -352,9 +370,16 @@ mod tests {
 
         for (ms, event) in [
             (20, start.event),
-            (30, RunEvent::Ready),
-            (40, RunEvent::Went),
-            (50, RunEvent::Judged { ended: Ended::Well }),
+            (30, Event::Ready),
+            (40, Event::Went),
+            (
+                50,
+                Event::Judged {
+                    ended: Ended::Well,
+                    continue_with: None,
+                    has_proved_data_equal: false,
+                },
+            ),
         ] {
             chapters.apply(ms, &Record::new(ms, event));
         }
@@ -364,26 +389,27 @@ mod tests {
     }
 
     #[test]
-    fn chapters_follow_the_checklist_except_in_logs_whose_captions_expect_otherwise() {
-        let keys = |detail: Option<Detail>| {
+    fn chapters_follow_only_a_view_that_leads_them() {
+        let keys = |leads_chapters| {
             let mut chapters = ChapterBuilder::default();
             for node in ["n1", "n2"] {
                 for step in [Step::Certificates, Step::Install] {
-                    let view =
-                        Looked { node: node.parse().unwrap(), step, guided: true, by_hand: true };
-                    let detail = detail.clone().map(Box::new);
-                    chapters.apply(0, &Record { ms: 0, event: RunEvent::Looked(view), detail });
+                    let view = Looked {
+                        node: node.parse().unwrap(),
+                        step,
+                        guided: true,
+                        by_hand: true,
+                        leads_chapters,
+                    };
+                    chapters.apply(0, &Record::new(0, Event::Looked(view)));
                 }
             }
             let key =
                 |chapter: Chapter| chapter.key + if chapter.is_repeat { "-again" } else { "" };
             chapters.all.into_iter().map(key).join(" ")
         };
-        assert_eq!(
-            keys(Some(Detail::ChapterView)),
-            "certificates install certificates-again install-again"
-        );
-        assert_eq!(keys(None), "certificates install");
+        assert_eq!(keys(true), "certificates install certificates-again install-again");
+        assert_eq!(keys(false), "certificates install");
     }
 
     #[test]
@@ -391,7 +417,7 @@ mod tests {
         let keys = |logs: &[&str]| {
             let mut chapters = ChapterBuilder::default();
             for line in logs.iter().flat_map(|log| log.lines()) {
-                chapters.apply(0, &parse_event(line).unwrap());
+                chapters.apply(0, &serde_json::from_str(line).unwrap());
             }
             chapters.all.into_iter().map(|chapter| chapter.key).join(" ")
         };
@@ -401,7 +427,7 @@ mod tests {
         let rerun = setup.replace(r#""there":[]"#, r#""there":["etcd is running"]"#);
         let check = include_str!("../../../tests/fixtures/screens/agrees.ndjson");
         assert_eq!(keys(&[setup, &reset, setup]), format!("{0} {0}", keys(&[setup])));
-        let restore = include_str!("../../../tests/fixtures/0.3-dev/exercise.ndjson");
+        let restore = include_str!("../../../tests/fixtures/screens/exercises.ndjson");
         for (second, installs) in [(setup, 2), (&rerun, 1), (check, 1), (restore, 1)] {
             assert_eq!(keys(&[setup, second]).matches("install").count(), installs);
         }

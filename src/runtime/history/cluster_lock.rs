@@ -20,7 +20,7 @@ use crate::{
         sanitize,
     },
     cluster::{Address, Cluster, ClusterId, ClusterName, Member, MemberId, MemberName, Token},
-    event::observation::KnownMember,
+    logic::survey::observation::KnownMember,
 };
 
 const VERSION: u32 = 1;

@@ -8,7 +8,7 @@ use super::{
     chapters::{Chapter, STILL_MS, index_at, spans},
     narration::{Narration, Poster},
 };
-use crate::{base::units::elapsed, event::Step};
+use crate::{base::units::elapsed, logic::script::Step};
 
 /// The key of the chapter that shows a narration's poster.
 const POSTER_KEY: &str = "(poster)";

@@ -4,11 +4,15 @@ use jiff::Timestamp;
 
 use super::runs::{self, Run};
 use crate::{
+    base::words::count,
     cluster::MemberName,
-    event::{By, Hint, Step, words::count},
     logic::{
-        record::exercise::{ExerciseAction, ExerciseEvent, ExerciseId},
+        record::{
+            By, Hint,
+            exercise::{ExerciseAction, ExerciseEvent, ExerciseId},
+        },
         run_view::RunView,
+        script::Step,
     },
 };
 

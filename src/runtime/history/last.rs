@@ -1,10 +1,6 @@
 //! Reads a cluster's most recent run from its logs.
 
-use std::{
-    fs::File,
-    io::{BufRead, BufReader},
-    path::{Path, PathBuf},
-};
+use std::path::{Path, PathBuf};
 
 use super::{exercises, paths::runs_dir, run_log_reader, runs};
 use crate::{cluster::ClusterName, logic::run_view::RunView};
@@ -30,13 +26,10 @@ fn logs(cluster: &ClusterName) -> Option<Vec<PathBuf>> {
     Some(runs::logs_in(&runs_dir(cluster).ok()?))
 }
 
-/// Folds a log into a state, stopping at the first unreadable line.
+/// Folds a log into the state of its last run.
 fn replay(log: &Path) -> Option<RunView> {
     let mut state = RunView::default();
-    for line in BufReader::new(File::open(log).ok()?).lines() {
-        let Some(record) = line.ok().and_then(|line| run_log_reader::parse_event(&line)) else {
-            break;
-        };
+    for record in run_log_reader::stream(log).ok()?.map_while(Result::ok) {
         state.apply(&record);
     }
     state.started.is_some().then_some(state)

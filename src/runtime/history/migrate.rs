@@ -2,4 +2,4 @@
 //! and the user's files are never rewritten.
 
 pub mod draft;
-pub mod member;
+pub(super) mod run_log;

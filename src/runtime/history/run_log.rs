@@ -14,8 +14,7 @@ use std::{
 use super::paths::runs_dir;
 use crate::{
     cluster::ClusterName,
-    event::RunEvent,
-    logic::record::{Entry, Record},
+    logic::record::{Event, Record},
 };
 
 /// Beyond this size, output and progress events are dropped. A long run takes less than 10 MB.
@@ -39,7 +38,7 @@ pub struct RunLog {
     /// The time of the last event, on the log's clock.
     last_ms: u64,
     /// Written right after the first record.
-    preface: Vec<Entry>,
+    preface: Vec<Event>,
 }
 
 impl RunLog {
@@ -82,7 +81,7 @@ impl RunLog {
     /// Adds what has happened before the run. Each entry gets a millisecond of its own, at which a
     /// replay can stop.
     #[must_use]
-    pub fn with_preface(self, preface: Vec<Entry>) -> Self {
+    pub fn with_preface(self, preface: Vec<Event>) -> Self {
         Self { preface, ..self }
     }
 
@@ -112,16 +111,15 @@ impl RunLog {
         }
 
         if !was_full && self.bytes >= SOFT_LIMIT_BYTES {
-            let mark =
-                Record::new(event.ms, RunEvent::Marked { text: TRUNCATION_NOTICE.to_owned() });
+            let mark = Record::new(event.ms, Event::Marked { text: TRUNCATION_NOTICE.to_owned() });
             self.append(&mark)?;
         }
         self.out.flush()
     }
 
     /// Moves an event from its run's clock to the log's.
-    fn restamp(&mut self, Record { ms, mut event, detail }: Record) -> Record {
-        if let RunEvent::RunStarted(started) = &mut event {
+    fn restamp(&mut self, Record { ms, mut event }: Record) -> Record {
+        if let Event::RunStarted(started) = &mut event {
             if let Some((origin, at)) = &self.origin {
                 let elapsed = u64::try_from(origin.elapsed().as_millis()).unwrap_or_default();
                 // Readers tell a later run from a second log by its time.
@@ -132,7 +130,7 @@ impl RunLog {
             }
         }
         self.last_ms = self.offset_ms.saturating_add(ms);
-        Record { ms: self.last_ms, event, detail }
+        Record { ms: self.last_ms, event }
     }
 
     fn append(&mut self, record: &Record) -> io::Result<()> {
@@ -145,26 +143,25 @@ impl RunLog {
 }
 
 /// Whether `event` is still logged beyond the soft limit.
-fn is_essential(event: &RunEvent) -> bool {
-    !matches!(event, RunEvent::Output { .. } | RunEvent::Progress { .. } | RunEvent::Watched { .. })
+fn is_essential(event: &Event) -> bool {
+    !matches!(event, Event::Output { .. } | Event::Progress { .. } | Event::Watched { .. })
 }
 
 fn is_final(event: &Record) -> bool {
-    matches!(event.event, RunEvent::Judged { .. } | RunEvent::RunEnded { .. })
+    matches!(event.event, Event::Judged { .. } | Event::RunEnded { .. })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::runtime::history::run_log_reader::parse_event;
     use crate::{
-        event::{Ended, Step, TaskId},
         logic::{
             record::{
-                Detail,
+                Ended, Event,
                 wizard::{EtcdAnswers, WizardAnswers, WizardPage},
             },
             run_view::RunView,
+            script::{Step, TaskId},
         },
         runtime::history::run_log_reader::RunLogReader,
     };
@@ -175,9 +172,9 @@ mod tests {
         let path = dir.path().join("run.ndjson");
         let mut log = RunLog::new(File::create(&path).unwrap(), path.clone());
         let setup = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
-        let repair = include_str!("../../../tests/fixtures/0.2-dev/repair.ndjson");
+        let repair = include_str!("../../../tests/fixtures/screens/first-repair.ndjson");
         for line in setup.lines().chain(repair.lines()) {
-            log.write(&parse_event(line).unwrap()).unwrap();
+            log.write(&serde_json::from_str(line).unwrap()).unwrap();
         }
         let reader = RunLogReader::open(&path).unwrap();
         assert_eq!(reader.notes(), Vec::<String>::new());
@@ -186,7 +183,7 @@ mod tests {
         let mut played = RunView::default();
         for (index, record) in events.iter().enumerate() {
             played.apply(record);
-            if let RunEvent::RunStarted(started) = &record.event {
+            if let Event::RunStarted(started) = &record.event {
                 assert_eq!((&started.at, played.ended), (&reader.started().at, None));
             }
             if index % 9 == 0 && events.get(index + 1).is_none_or(|next| next.ms > record.ms) {
@@ -205,20 +202,24 @@ mod tests {
         let node = "n1".parse().unwrap();
         let task = TaskId::new(Step::Install, "packages");
         let lines = vec!["x".repeat(1 << 20)];
-        let flood = RunEvent::Output { node, task, lines, left_out: 0 };
+        let flood = Event::Output { node, task, lines, left_out: 0 };
         for ms in 0..200 {
             log.write(&Record::new(ms, flood.clone())).unwrap();
         }
-        log.write(&Record::new(200, RunEvent::Ready)).unwrap();
-        let end = RunEvent::RunEnded { ended: Ended::Well };
+        log.write(&Record::new(200, Event::Ready)).unwrap();
+        let end = Event::RunEnded {
+            ended: Ended::Well,
+            continue_with: None,
+            has_proved_data_equal: false,
+        };
         log.write(&Record::new(201, end.clone())).unwrap();
         assert!(fs::metadata(&path).unwrap().len() < SOFT_LIMIT_BYTES + (2 << 20));
         let text = fs::read_to_string(&path).unwrap();
         let last: Vec<Record> =
-            text.lines().rev().take(3).map(|line| parse_event(line).unwrap()).collect();
-        let mark = RunEvent::Marked { text: TRUNCATION_NOTICE.to_owned() };
+            text.lines().rev().take(3).map(|line| serde_json::from_str(line).unwrap()).collect();
+        let mark = Event::Marked { text: TRUNCATION_NOTICE.to_owned() };
         let last: Vec<_> = last.into_iter().map(|record| record.event).collect();
-        assert_eq!(last, [end, RunEvent::Ready, mark]);
+        assert_eq!(last, [end, Event::Ready, mark]);
     }
 
     #[test]
@@ -230,12 +231,12 @@ mod tests {
         });
         let etcd: EtcdAnswers = serde_json::from_value(etcd).unwrap();
         let answers = |page| WizardAnswers { page, nodes: Vec::new(), etcd: etcd.clone() };
-        let preface = [WizardPage::Nodes, WizardPage::Etcd]
-            .map(|page| Entry::new(RunEvent::Unknown, Detail::Wizard(answers(page))));
+        let preface =
+            [WizardPage::Nodes, WizardPage::Etcd].map(|page| Event::Wizard(answers(page)));
         let mut log =
             RunLog::new(file.reopen().unwrap(), file.path().into()).with_preface(preface.into());
         for line in include_str!("../../../tests/fixtures/screens/healthy.ndjson").lines() {
-            log.write(&parse_event(line).unwrap()).unwrap();
+            log.write(&serde_json::from_str(line).unwrap()).unwrap();
         }
         let reader = RunLogReader::open(file.path()).unwrap();
         let pages = reader.chapters().iter().take(3).map(|chapter| {

@@ -19,10 +19,14 @@ use self::{
     source::{Lines, Source},
 };
 pub use super::chapters::Chapter;
+use super::migrate::run_log::Migration;
 use crate::{
     base::input_file::{self, FileKind},
-    event::{self, MemberPlan, RunEvent, RunStarted, RunState, state::NodeState},
-    logic::{record::Record, run_view::RunView},
+    cluster::MemberPlan,
+    logic::{
+        record::{Ended, Event, FORMAT, Record, RunStarted},
+        run_view::{RunView, node::NodeState},
+    },
 };
 
 /// The read size for sequential access.
@@ -39,9 +43,19 @@ pub fn chapters(events: &[Record]) -> Vec<Chapter> {
     chapters.all
 }
 
-/// Parses one line of an untrusted log.
-pub fn parse_event(line: &str) -> Option<Record> {
-    read::event(line.as_bytes())
+/// Parses an untrusted log that is in memory, and skips the lines that cannot be read.
+pub fn parse_log(text: &str) -> Vec<Record> {
+    let mut migration = Migration::default();
+    text.lines().flat_map(|line| read::records(line.as_bytes(), &mut migration)).collect()
+}
+
+/// Reads a log from its start, without the index that seeking needs.
+///
+/// # Errors
+/// If the file cannot be opened.
+pub fn stream(path: &Path) -> io::Result<Events> {
+    let file = input_file::open(path, FileKind::RUN_LOG)?;
+    Ok(Events::new(Source::File(Arc::new(file)), None))
 }
 
 /// A run log cannot be opened. Except for `Io`, messages need no prefix.
@@ -52,7 +66,7 @@ pub enum RunLogError {
     #[error("{0} is empty; it is not a run log, or the run stopped at once")]
     Empty(PathBuf),
     /// The format is too new to read. Has the path, the quorate version and the format number.
-    #[error("{0} was written by quorate {1} in format {2}; this version reads only up to {max}", max = event::FORMAT)]
+    #[error("{0} was written by quorate {1} in format {2}; this version reads only up to {max}", max = FORMAT)]
     Newer(PathBuf, String, u32),
     #[error("{0} is not a run log")]
     NotARunLog(PathBuf),
@@ -127,7 +141,7 @@ impl RunLogReader {
     }
 
     /// The run's outcome, if the log includes it.
-    pub fn ended(&self) -> Option<event::Ended> {
+    pub fn ended(&self) -> Option<Ended> {
         self.scan.ended
     }
 
@@ -150,14 +164,11 @@ impl RunLogReader {
     pub fn notes(&self) -> Vec<String> {
         let scan = &self.scan;
         let mut notes = Vec::new();
-        if self.started.format > event::FORMAT {
+        if self.started.format > FORMAT {
             notes.push(format!(
                 "This log is from quorate {}, in format {}; this version knows format {}. Unknown \
                  events are skipped ({} so far).",
-                self.started.quorate,
-                self.started.format,
-                event::FORMAT,
-                scan.unknown_events
+                self.started.quorate, self.started.format, FORMAT, scan.unknown_events
             ));
         } else if scan.unknown_events > 0 {
             notes.push(format!("Skipped {} events from a newer version.", scan.unknown_events));
@@ -216,7 +227,7 @@ impl RunLogReader {
                 while let Ok(true) = events.skip_if(|ms| ms <= before) {}
                 events
             }
-            None => Events::new(self.source.clone(), 0, 0),
+            None => self.reader(None),
         }
     }
 
@@ -229,7 +240,7 @@ impl RunLogReader {
         // On a read error, keep the state built so far.
         while let Ok(Some((offset, record))) = events.next_until(ms) {
             state.apply(&record);
-            defer_output(&mut state.state, &mut output_offsets, offset);
+            defer_output(&mut state, &mut output_offsets, offset);
         }
 
         for (index, after) in output_offsets.iter().enumerate() {
@@ -239,7 +250,7 @@ impl RunLogReader {
                 .output_offsets
                 .get(index)
                 .and_then(|output_offsets| output_offsets.get(before));
-            if let Some(node) = state.state.nodes.get_mut(index) {
+            if let Some(node) = state.nodes.get_mut(index) {
                 node.log = self.node_log(&node.plan, before.unwrap_or_default(), after);
             }
         }
@@ -254,16 +265,16 @@ impl RunLogReader {
         // Replay the events into a one-node state, which builds the same log as the real run.
         let mut started = self.started.clone();
         started.members = vec![node.clone()];
-        let mut scratch = RunState::default();
-        scratch.apply(0, &RunEvent::RunStarted(started));
-        for event in events.iter().rev() {
-            scratch.apply(0, event);
+        let mut scratch = RunView::default();
+        scratch.apply(&Record::new(0, Event::RunStarted(Box::new(started))));
+        for event in events.into_iter().rev() {
+            scratch.apply(&Record::new(0, event));
         }
         scratch.nodes.pop().map_or_default(|n| n.log)
     }
 
     /// Reads the events at `offsets`, which are newest first, until they fill a node's log.
-    fn last_output_events(&self, offsets: impl Iterator<Item = u64>) -> Vec<RunEvent> {
+    fn last_output_events(&self, offsets: impl Iterator<Item = u64>) -> Vec<Event> {
         let mut lines = Lines::new(self.source.clone(), 0, SEEK_CHUNK_BYTES);
         let mut events = Vec::new();
         let mut line_count = 0;
@@ -278,8 +289,11 @@ impl RunLogReader {
                 Ok(None) => lines.tail(),
                 Err(_) => continue,
             };
-            let Some(record) = read::event(line.bytes) else { continue };
-            if let RunEvent::Output { lines, .. } = &record.event {
+            // Output needs no conversion.
+            let Some(record) = read::records(line.bytes, &mut Migration::default()).pop() else {
+                continue;
+            };
+            if let Event::Output { lines, .. } = &record.event {
                 line_count += lines.len();
             }
             events.push(record.event);
@@ -294,8 +308,7 @@ impl RunLogReader {
     }
 
     fn reader(&self, from: Option<&Snapshot>) -> Events {
-        let (offset, ms) = from.map_or((0, 0), |s| (s.offset, s.ms));
-        Events::new(self.source.clone(), offset, ms)
+        Events::new(self.source.clone(), from)
     }
 }
 
@@ -308,15 +321,25 @@ pub struct Events {
     seen_start: bool,
     /// The latest timestamp, used to keep time monotonic.
     ms: u64,
-    /// The next event and its offset, read ahead for its timestamp.
-    peeked: Option<(u64, Record)>,
+    migration: Migration,
+    /// The next events and their line's offset, read ahead for their timestamp.
+    peeked: VecDeque<(u64, Record)>,
     finished: bool,
 }
 
 impl Events {
-    fn new(source: Source, offset: u64, ms: u64) -> Self {
+    fn new(source: Source, from: Option<&Snapshot>) -> Self {
+        let (offset, ms, migration) =
+            from.map_or_default(|s| (s.offset, s.ms, s.migration.clone()));
         let lines = Lines::new(source, offset, CHUNK_BYTES);
-        Self { lines, seen_start: offset > 0, ms, peeked: None, finished: false }
+        Self {
+            lines,
+            seen_start: offset > 0,
+            ms,
+            migration,
+            peeked: VecDeque::new(),
+            finished: false,
+        }
     }
 
     /// Peeks at the time of the next event. Returns `None` at the end.
@@ -324,10 +347,8 @@ impl Events {
     /// # Errors
     /// If reading the log fails.
     pub fn next_ms(&mut self) -> io::Result<Option<u64>> {
-        if self.peeked.is_none() {
-            self.peeked = self.read()?;
-        }
-        Ok(self.peeked.as_ref().map(|(_, record)| record.ms))
+        while self.peeked.is_empty() && !self.finished && self.read_line()? {}
+        Ok(self.peeked.front().map(|(_, record)| record.ms))
     }
 
     /// Returns the next event if it is at or before `ms`.
@@ -340,48 +361,42 @@ impl Events {
 
     fn next_until(&mut self, ms: u64) -> io::Result<Option<(u64, Record)>> {
         let due = self.next_ms()?.is_some_and(|next_ms| next_ms <= ms);
-        Ok(if due { self.peeked.take() } else { None })
+        Ok(if due { self.peeked.pop_front() } else { None })
     }
 
     fn skip_if(&mut self, skip: impl Fn(u64) -> bool) -> io::Result<bool> {
         let skips = self.next_ms()?.is_some_and(skip);
         if skips {
-            self.peeked = None;
+            self.peeked.pop_front();
         }
         Ok(skips)
     }
 
-    fn read(&mut self) -> io::Result<Option<(u64, Record)>> {
-        while !self.finished {
-            let (offset, parsed) = if let Some(line) = self.lines.next()? {
-                (line.offset, read::event(line.bytes))
-            } else {
-                let tail = self.lines.tail();
-                let offset = tail.offset;
-                let parsed = read::event(tail.bytes);
-                if parsed.is_none() {
-                    return Ok(None);
-                }
-                self.lines.consume_tail();
-                (offset, parsed)
-            };
-            let Some(mut record) = parsed else { continue };
-
-            let is_start = matches!(record.event, RunEvent::RunStarted(_));
-            if is_start && self.seen_start && record.ms <= self.ms {
-                self.finished = true;
-                return Ok(None);
+    /// Adds the next line's records to `peeked`. Returns `false` at the end of the log.
+    fn read_line(&mut self) -> io::Result<bool> {
+        let (offset, records) = if let Some(line) = self.lines.next()? {
+            (line.offset, read::records(line.bytes, &mut self.migration))
+        } else {
+            let tail = self.lines.tail();
+            let (offset, records) = (tail.offset, read::records(tail.bytes, &mut self.migration));
+            if records.is_empty() {
+                return Ok(false);
             }
-            if !is_start && !self.seen_start {
-                continue;
-            }
+            self.lines.consume_tail();
+            (offset, records)
+        };
 
-            self.seen_start = true;
-            record.ms = record.ms.max(self.ms);
-            self.ms = record.ms;
-            return Ok(Some((offset, record)));
+        for mut record in records {
+            let is_start = matches!(record.event, Event::RunStarted(_));
+            self.finished |= is_start && self.seen_start && record.ms <= self.ms;
+            self.seen_start |= is_start;
+            if self.seen_start && !self.finished {
+                record.ms = record.ms.max(self.ms);
+                self.ms = record.ms;
+                self.peeked.push_back((offset, record));
+            }
         }
-        Ok(None)
+        Ok(true)
     }
 }
 

@@ -11,11 +11,13 @@ use std::{
 
 use jiff::Timestamp;
 
-use super::run_log_reader::RunLogReader;
+use super::run_log_reader;
 use crate::{
     base::units::{TimeStyle, utc_time},
-    event::{RunEvent, RunStarted},
-    logic::{record::Record, run_view::RunView},
+    logic::{
+        record::{Event, Record, RunStarted},
+        run_view::RunView,
+    },
 };
 
 /// One run, timed from its own start.
@@ -59,18 +61,18 @@ fn add_ms(at: &str, ms: u64) -> Option<Timestamp> {
 pub fn split(events: &[Record]) -> Vec<Run> {
     let mut runs: Vec<Run> = Vec::new();
     let mut start_ms = 0;
-    for Record { ms, event, detail } in events {
+    for Record { ms, event } in events {
         let mut event = event.clone();
-        if let RunEvent::RunStarted(started) = &mut event {
+        if let Event::RunStarted(started) = &mut event {
             start_ms = if runs.is_empty() { 0 } else { *ms };
             if let Some(time) = add_ms(&started.at, start_ms) {
                 started.at = utc_time(time, TimeStyle::Rfc3339);
             }
-            let started = started.clone();
+            let started = (**started).clone();
             runs.push(Run { started, events: Vec::new(), state: RunView::default() });
         }
         if let Some(run) = runs.last_mut() {
-            let record = Record { ms: ms.saturating_sub(start_ms), event, detail: detail.clone() };
+            let record = Record { ms: ms.saturating_sub(start_ms), event };
             run.state.apply(&record);
             run.events.push(record);
         }
@@ -92,8 +94,8 @@ pub(super) fn logs_in(dir: &Path) -> Vec<PathBuf> {
 pub fn newest_first(log: &Path) -> impl Iterator<Item = Run> + use<> {
     let mut logs = log.parent().map_or_default(logs_in);
     logs.retain(|other| other.file_stem() <= log.file_stem());
-    logs.into_iter().rev().filter_map(|log| RunLogReader::open(&log).ok()).flat_map(|reader| {
-        let events: Vec<_> = reader.events(0).map_while(Result::ok).collect();
+    logs.into_iter().rev().filter_map(|log| run_log_reader::stream(&log).ok()).flat_map(|events| {
+        let events: Vec<_> = events.map_while(Result::ok).collect();
         split(&events).into_iter().rev()
     })
 }
@@ -120,15 +122,14 @@ pub fn continued_lab(newest_first: impl Iterator<Item = Run>) -> Vec<Run> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::event::Intent;
-    use crate::runtime::history::run_log_reader::parse_event;
+    use crate::logic::record::Intent;
 
     const SETUP: &str = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
     const CHECK: &str = include_str!("../../../tests/fixtures/screens/agrees.ndjson");
 
     #[test]
     fn a_later_run_in_a_log_is_timed_from_its_own_start() {
-        let first: Vec<Record> = SETUP.lines().map(|l| parse_event(l).unwrap()).collect();
+        let first: Vec<Record> = SETUP.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
         let second = first.iter().map(|s| Record { ms: s.ms + 90_000, ..s.clone() });
         let runs = split(&first.iter().cloned().chain(second).collect::<Vec<_>>());
         assert_eq!(runs.len(), 2);

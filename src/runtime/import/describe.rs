@@ -19,12 +19,11 @@ use crate::{
         file::{self, flag_name},
         secret_setting,
     },
-    event::observation::KnownMember,
     logic::{
         reconcile,
         script::layout::{ROOT_USER_CERT, ROOT_USER_KEY},
         steps::{backup::schedule, configure::client_address},
-        survey::{Facts, settings},
+        survey::{Facts, observation::KnownMember, settings},
     },
     pki::{client::Client, root_user},
     runtime::{after_file, import::members::ListedCluster},

@@ -13,7 +13,6 @@ use super::{
 use crate::{
     base::{numeric_name::is_numeric_name, parallel::in_parallel},
     cluster::{Address, ClusterName, Login, Member, file::flag_name, url::host_of},
-    event::observation::KnownMember,
     logic::{
         machine_list::{Machine, parse_machine},
         reconcile::manual_repair::{self, UnmanagedNodes},
@@ -21,7 +20,9 @@ use crate::{
         survey::{
             self, Answer, Facts,
             inspect::{self, Inspection},
-            local_etcd, peer_ports,
+            local_etcd,
+            observation::KnownMember,
+            peer_ports,
             process::Process,
             settings,
         },

@@ -4,8 +4,10 @@ use std::{io, path::PathBuf};
 
 use crate::{
     cluster::MemberName,
-    event::Finding,
-    logic::{findings::Diagnosis, machine_list::ParseError},
+    logic::{
+        findings::{Diagnosis, Finding},
+        machine_list::ParseError,
+    },
     pki::WriteError,
     runtime::fetch::FetchError,
 };

@@ -3,8 +3,7 @@
 use super::Node;
 use crate::{
     cluster::{ClusterId, EtcdVersion, MemberId},
-    event::observation::KnownMember,
-    logic::survey::{Facts, MemberAnswer, service::Service},
+    logic::survey::{Facts, MemberAnswer, observation::KnownMember, service::Service},
 };
 
 /// The cluster according to the first machine.

@@ -12,9 +12,8 @@ use serde_json::Value;
 
 use self::replacer::Replacer;
 use crate::{
-    cluster::{Address, Identity, MemberName, Token},
-    event::{MemberPlan, RunEvent, RunStarted, observation::Observation},
-    logic::record::{Detail, Record},
+    cluster::{Address, Identity, MemberName, MemberPlan, Token},
+    logic::record::{Event, Observation, Record, RunStarted},
     runtime::history::chapters::Chapter,
 };
 
@@ -70,9 +69,9 @@ pub fn anonymize(
 
     let events = values.into_iter().map(|value| replace_strings(value, &mut replacer));
     let mut events: Vec<Record> = events.map(serde_json::from_value).collect::<Result<_, _>>()?;
-    for detail in events.iter_mut().filter_map(|record| record.detail.as_deref_mut()) {
-        if let Detail::Operation { student, .. } = detail {
-            *student = None;
+    for record in &mut events {
+        if let Event::RunStarted(started) = &mut record.event {
+            started.student = None;
         }
     }
 
@@ -87,7 +86,7 @@ pub fn anonymize(
 
 /// The wizard's answers have folders and jump hosts, which cannot be recognized as names.
 fn is_wizard_page(record: &Record) -> bool {
-    matches!(record.detail.as_deref(), Some(Detail::Wizard(_)))
+    matches!(record.event, Event::Wizard(_))
 }
 
 fn collect_names(replacer: &mut Replacer, started: &RunStarted, events: &[Record]) {
@@ -100,8 +99,8 @@ fn collect_names(replacer: &mut Replacer, started: &RunStarted, events: &[Record
     let mut members: Vec<_> = started.members.iter().collect();
     for record in events {
         match &record.event {
-            RunEvent::RunStarted(later) => collect_later_members(replacer, later, &mut members),
-            RunEvent::Connected { node, user, host, .. } => {
+            Event::RunStarted(later) => collect_later_members(replacer, later, &mut members),
+            Event::Connected { node, user, host, .. } => {
                 replacer.add_name_unless(user, "user", &GENERIC_NAMES);
                 if host.parse::<IpAddr>().is_err()
                     && let Some(new) = replacer.replacement_for(node.as_str())
@@ -109,7 +108,7 @@ fn collect_names(replacer: &mut Replacer, started: &RunStarted, events: &[Record
                     replacer.add_host(host, &new);
                 }
             }
-            RunEvent::Seen { what: Observation::Node(seen) } => {
+            Event::Seen { what: Observation::Node(seen) } => {
                 if let Some(new) = replacer.replacement_for(seen.node.as_str()) {
                     replacer.add_host(&seen.hostname, &new);
                 }
@@ -167,18 +166,20 @@ fn collect_other_ids(replacer: &mut Replacer, events: &[Record]) {
     let mut ids = Vec::new();
     for record in events {
         match &record.event {
-            RunEvent::RunStarted(started) => {
+            Event::RunStarted(started) => {
                 ids.push(started.cluster_id.to_string());
                 ids.extend(started.members.iter().map(|member| member.id.to_string()));
             }
-            RunEvent::Seen { what: Observation::Member(seen) } => {
+            Event::Seen { what: Observation::Node(seen) } => {
+                let named =
+                    seen.leadership.iter().flat_map(|member| [member.leader, Some(member.id)]);
+                ids.extend(named.flatten().map(|id| id.to_string()));
+            }
+            Event::Seen { what: Observation::Member(seen) } => {
                 ids.extend([seen.cluster.to_string(), seen.id.to_string()]);
                 ids.extend(seen.members.iter().map(|member| member.id.to_string()));
             }
             _ => {}
-        }
-        if let Some(Detail::Leadership { id, leader, .. }) = record.detail.as_deref() {
-            ids.extend(leader.iter().chain([id]).map(ToString::to_string));
         }
     }
 

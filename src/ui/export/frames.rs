@@ -11,8 +11,7 @@ use ratatui::{Terminal, backend::TestBackend, buffer::Buffer};
 
 use super::footer;
 use crate::{
-    event::RunEvent,
-    logic::record::{Detail, Record},
+    logic::record::{Event, Record},
     runtime::history::chapters::{Chapter, index_at, spans},
     ui::screen::{
         Capabilities, Computer, Context, Model, Msg, PageId, RunMode, Source, follow_replay,
@@ -90,16 +89,15 @@ pub fn render_frames<E>(
 
 /// Whether the user has worked in a shell, and has recorded none of it.
 pub fn lacks_shells(events: &[Record]) -> bool {
-    let opens = |record: &Record| matches!(&record.event, RunEvent::Looked(view) if view.by_hand);
-    let records =
-        |record: &Record| matches!(record.detail.as_deref(), Some(Detail::ShellScreen { .. }));
+    let opens = |record: &Record| matches!(&record.event, Event::Looked(view) if view.by_hand);
+    let records = |record: &Record| matches!(record.event, Event::ShellScreen(_));
     events.iter().any(opens) && !events.iter().any(records)
 }
 
 /// The columns and rows that fit every recorded shell; `None` if the log has no such size.
 pub fn recorded_size(events: &[Record]) -> Option<(u16, u16)> {
-    let windows = events.iter().filter_map(|record| match record.detail.as_deref()? {
-        Detail::ShellScreen { window, .. } => *window,
+    let windows = events.iter().filter_map(|record| match &record.event {
+        Event::ShellScreen(screen) => screen.window,
         _ => None,
     });
     windows.reduce(|largest, window| (largest.0.max(window.0), largest.1.max(window.1)))
@@ -180,7 +178,7 @@ fn new_model(options: &RenderOptions, source: Source) -> Model {
 
 /// Applies an event as replay does. Pages catch up in [`render_at`].
 fn apply_event(model: &mut Model, record: &Record) {
-    if let RunEvent::RunStarted(started) = &record.event {
+    if let Event::RunStarted(started) = &record.event {
         model.capabilities = Capabilities::for_intent(started.intent);
         model.mode = if started.practice { RunMode::Practice } else { RunMode::Live };
     }
@@ -379,12 +377,11 @@ mod tests {
     use std::convert::Infallible;
 
     use super::*;
-    use crate::runtime::history::run_log_reader::parse_event;
 
     const HEALTHY: &str = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
 
     fn events(log: &str) -> Vec<Record> {
-        log.lines().map(|line| parse_event(line).unwrap()).collect()
+        log.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
     fn times(events: &[Record], options: &RenderOptions) -> Vec<(u64, u64)> {

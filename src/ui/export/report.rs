@@ -35,12 +35,14 @@ use super::{
     transcript::render_findings,
 };
 use crate::{
-    base::units::{TimeStyle, utc_time},
+    base::{
+        units::{TimeStyle, utc_time},
+        words::count,
+    },
     cluster::Digest,
-    event::{RunStarted, words::count},
     logic::{
         findings::{Tag, has_tag},
-        record::{Record, syllabus::Syllabus},
+        record::{Record, RunStarted, syllabus::Syllabus},
         run_view::lab_work::LabWork,
         training::course::Course,
     },
@@ -74,9 +76,9 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     let effort = effort::measure(&runs);
     let exercises = exercises::list(&runs);
 
-    // Live machines and older logs name no course. They get the built-in course's questions, but
+    // A run without a course gets the built-in course's questions, but
     // no requirements.
-    let course = runs.iter().rev().find_map(|run| run.state.course.as_deref());
+    let course = runs.iter().rev().find_map(|run| run.state.course.as_ref());
     let syllabus = course.unwrap_or(&Course::built_in().syllabus);
     let steps = work::steps(&records);
     let questions = syllabus.questions.iter().filter(|question| steps.contains(&question.step));
@@ -131,7 +133,8 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
 fn render_problems(latest: &RunRecord, has_mistakes: bool) -> String {
     // The run has fixed what its final state no longer has, and the user has accepted a plan's costs.
     let problems = latest.findings.iter().filter(|(_, finding)| {
-        latest.state.findings.contains(finding) && !has_tag(&finding.id, Tag::Cost)
+        latest.state.findings.iter().any(|remaining| remaining.reads_like(finding))
+            && !has_tag(&finding.id, Tag::Cost)
     });
     let problems: Vec<_> = problems.cloned().collect();
 

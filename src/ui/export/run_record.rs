@@ -5,13 +5,18 @@ use std::{collections::BTreeMap, ops::Range};
 use itertools::Itertools;
 
 use crate::{
-    base::units::{elapsed, precise_duration},
-    cluster::MemberName,
-    event::{
-        Finding, Observation, RunEvent, Step, TaskId, TaskOutcome, TaskPlan, observation::NodeSeen,
+    base::{
+        units::{elapsed, precise_duration},
         words,
     },
-    logic::{record::Record, run_view::RunView},
+    cluster::MemberName,
+    logic::{
+        findings::Finding,
+        record::{Event, Observation, Record, TaskOutcome},
+        run_view::RunView,
+        script::{Step, TaskId, TaskPlan},
+        survey::observation::NodeSeen,
+    },
 };
 
 /// One task's result on one node.
@@ -73,12 +78,12 @@ impl RunRecord {
             run.apply(record.ms, &record.event);
         }
         // A drill moves the verdict's time, but is not part of the run's duration.
-        let verdict = events.iter().rfind(|s| matches!(s.event, RunEvent::Judged { .. }));
-        run.state.state.judged_ms = verdict.map(|record| record.ms).or(run.state.judged_ms);
+        let verdict = events.iter().rfind(|s| matches!(s.event, Event::Judged { .. }));
+        run.state.judged_ms = verdict.map(|record| record.ms).or(run.state.judged_ms);
         run
     }
 
-    fn apply(&mut self, ms: u64, event: &RunEvent) {
+    fn apply(&mut self, ms: u64, event: &Event) {
         if let Some((number, _)) = self.state.changes.current() {
             self.change_starts
                 .entry(number)
@@ -86,31 +91,31 @@ impl RunRecord {
         }
 
         match event {
-            RunEvent::StepStarted { node, step } => {
+            Event::StepStarted { node, step } => {
                 self.step_starts.entry((*step, node.clone())).or_insert(ms);
             }
-            RunEvent::StepEnded { step, .. } => {
+            Event::StepEnded { step, .. } => {
                 self.step_ends.insert(*step, ms);
             }
-            RunEvent::Seen { what: Observation::Node(seen) } => {
+            Event::Seen { what: Observation::Node(seen) } => {
                 self.initial_nodes.entry(seen.node.clone()).or_insert_with(|| seen.clone());
             }
-            RunEvent::Planned { node, tasks, .. } => {
+            Event::Planned { node, tasks, .. } => {
                 for plan in tasks {
                     self.add_plan(node, plan);
                 }
             }
-            RunEvent::Probed { node, task, holds: false, says } => {
+            Event::Probed { node, task, holds: false, says } => {
                 self.update_record(node, task, |record| {
                     if record.started_ms.is_none() && record.outcome.is_none() {
                         record.differences.clone_from(says);
                     }
                 });
             }
-            RunEvent::TaskStarted { node, task } => {
+            Event::TaskStarted { node, task } => {
                 self.update_record(node, task, |record| record.started_ms = Some(ms));
             }
-            RunEvent::Output { node, task, lines, left_out } => {
+            Event::Output { node, task, lines, left_out } => {
                 self.update_record(node, task, |record| {
                     if *left_out > 0 {
                         record.output.push(format!("… {left_out} lines left out …"));
@@ -118,16 +123,16 @@ impl RunRecord {
                     record.output.extend_from_slice(lines);
                 });
             }
-            RunEvent::TaskEnded { node, task, outcome, took_ms } => {
+            Event::TaskEnded { node, task, outcome, took_ms } => {
                 self.update_record(node, task, |record| record.set_outcome(outcome, *took_ms));
             }
-            RunEvent::TaskUndone { node, task, .. } => {
+            Event::TaskUndone { node, task, .. } => {
                 self.update_record(node, task, |record| *record = TaskRecord::default());
             }
-            RunEvent::Found { finding } | RunEvent::Overheard { finding }
-                if !self.findings.iter().any(|(_, earlier)| earlier == finding) =>
+            Event::Found { finding } | Event::Overheard { finding }
+                if !self.findings.iter().any(|(_, earlier)| earlier.reads_like(finding)) =>
             {
-                self.findings.push((ms, finding.clone()));
+                self.findings.push((ms, (**finding).clone()));
             }
             _ => {}
         }

@@ -10,8 +10,12 @@ use super::{
 };
 use crate::{
     base::units::{elapsed, free_space, precise_duration},
-    event::{Ended, Finding, RunEvent, Step, StepOutcome, TaskOutcome, table::observed},
-    logic::{findings::is_fault, record::Record, run_view::changes::ChangeStatus},
+    logic::{
+        findings::{Finding, is_fault},
+        record::{Ended, Event, Record, StepOutcome, TaskOutcome},
+        run_view::{changes::ChangeStatus, table::observed},
+        script::Step,
+    },
     runtime::history::{
         chapters::{Chapter, spans},
         excerpt::split_poster,
@@ -56,7 +60,7 @@ type IsShown<'a> = &'a dyn Fn(Range<u64>) -> bool;
 
 fn render_runs(events: &[Record], chapters: &[Chapter]) -> String {
     let (_, chapters) = split_poster(chapters);
-    let starts = events.iter().filter(|record| matches!(record.event, RunEvent::RunStarted(_)));
+    let starts = events.iter().filter(|record| matches!(record.event, Event::RunStarted(_)));
     let offsets = std::iter::once(0).chain(starts.skip(1).map(|record| record.ms));
     let mut out = String::new();
     let mut number = 0;

@@ -13,8 +13,7 @@ use crate::{
         connector::for_cluster,
         keys::{self, MissingKey, search::KeySearch},
     },
-    base::sanitize,
-    event::words::capitalize,
+    base::{sanitize, words::capitalize},
     ui::{
         screen::{
             self, Capabilities, Context, Model, OpenedFrom, PageId,

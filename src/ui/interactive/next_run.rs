@@ -4,9 +4,9 @@ use std::{ops::ControlFlow, sync::Arc};
 
 use crate::{
     app,
-    event::{Ended, Intent},
     logic::{
         findings::KeptSettings,
+        record::{Ended, Intent},
         steps::{Consents, Operation, Request},
     },
     ui::{

@@ -23,7 +23,7 @@ use crate::{
         machines::options_if_all_off,
         new_cluster::LocalFiles,
     },
-    event::Intent,
+    logic::record::Intent,
     pki::gitignore,
     runtime::{
         history::{draft, known},

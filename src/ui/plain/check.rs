@@ -3,13 +3,20 @@
 use std::fmt::Write;
 
 use super::lines::Paint;
-use crate::event::{RunState, Step, StepOutcome, TaskOutcome, state::NodeState, words::all};
+use crate::{
+    base::words::all,
+    logic::{
+        record::{StepOutcome, TaskOutcome},
+        run_view::{RunView, node::NodeState},
+        script::Step,
+    },
+};
 
 /// Preflight and verify are not in the table: they report findings and proofs.
 const STEPS: [Step; 4] = [Step::Certificates, Step::Install, Step::Configure, Step::Start];
 
 /// Whether every node is as the cluster file says, so that [`report`] has no news.
-pub fn all_match(state: &RunState) -> bool {
+pub fn all_match(state: &RunView) -> bool {
     let matches = |node: &NodeState| {
         STEPS.iter().all(|step| node.outcome(*step) == Some(StepOutcome::Unchanged))
     };
@@ -17,11 +24,11 @@ pub fn all_match(state: &RunState) -> bool {
 }
 
 /// A table of nodes and steps. Each difference is listed once below it.
-pub fn report(state: &RunState, paint: Paint) -> String {
+pub fn report(state: &RunView, paint: Paint) -> String {
     format!("\n{}{}", format_table(state, paint), format_differences(state))
 }
 
-fn format_table(state: &RunState, paint: Paint) -> String {
+fn format_table(state: &RunView, paint: Paint) -> String {
     let mut out = String::new();
     let width = state.nodes.iter().map(|n| n.plan.name.as_str().len()).max().unwrap_or(0);
     // Writing to a String cannot fail.
@@ -46,7 +53,7 @@ fn format_table(state: &RunState, paint: Paint) -> String {
     out
 }
 
-fn format_differences(state: &RunState) -> String {
+fn format_differences(state: &RunView) -> String {
     let mut out = String::new();
     for step in STEPS {
         for (message, nodes) in differences(state, step) {
@@ -61,7 +68,7 @@ fn format_differences(state: &RunState) -> String {
 }
 
 /// Returns each difference found in a step, with the nodes that have it.
-fn differences(state: &RunState, step: Step) -> Vec<(&str, Vec<&str>)> {
+fn differences(state: &RunView, step: Step) -> Vec<(&str, Vec<&str>)> {
     let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
     for node in &state.nodes {
         for message in node_differences(node, step) {

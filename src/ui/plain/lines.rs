@@ -3,16 +3,14 @@
 use itertools::Itertools;
 
 use crate::{
-    base::units,
+    base::{units, words::list},
     cluster::MemberName,
-    event::{
-        Finding, Intent, Observation, RunEvent, Severity, Step, StepOutcome, TaskId, TaskOutcome,
-        observation::NodeSeen, state::NodeState, words::list,
-    },
     logic::{
-        findings::is_fault,
-        record::{Detail, Record},
-        run_view::{RunView, changes::Changes},
+        findings::{Finding, Severity, is_fault},
+        record::{Event, Intent, Observation, Record, StepOutcome, TaskOutcome},
+        run_view::{RunView, changes::Changes, node::NodeState},
+        script::{Step, TaskId},
+        survey::observation::NodeSeen,
     },
 };
 
@@ -73,24 +71,19 @@ impl RowFormat {
 
 /// Formats an event, which must already be applied to `state`.
 pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool) -> Vec<String> {
-    if let Some(Detail::ReleaseNotes { notes }) = event.detail.as_deref() {
-        return notes.iter().map(ToString::to_string).collect();
-    }
-
     let rows = RowFormat::new(state, event.ms);
     let is_brief_check = state.has_intent(Intent::Check) && !verbose;
     match &event.event {
-        RunEvent::RunStarted(_) => format_header(state, paint),
-        RunEvent::Connected { .. } | RunEvent::Seen { what: Observation::Node(_) }
-            if is_brief_check =>
-        {
+        Event::RunStarted(_) => format_header(state, paint),
+        Event::ReleaseNotes { notes } => notes.iter().map(ToString::to_string).collect(),
+        Event::Connected { .. } | Event::Seen { what: Observation::Node(_) } if is_brief_check => {
             Vec::new()
         }
-        RunEvent::Connected { node, user, root, .. } => {
+        Event::Connected { node, user, root, .. } => {
             let root = if root == "root" { String::new() } else { format!(", using {root}") };
             vec![rows.format(node.as_str(), "connect", &format!("logged in as {user}{root}"))]
         }
-        RunEvent::Lost { node, reason, again } => {
+        Event::Lost { node, reason, again } => {
             let suffix = if *again { "; retrying" } else { "; giving up" };
             vec![rows.format(
                 node.as_str(),
@@ -98,35 +91,35 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
                 &paint.warning(&format!("{reason}{suffix}")),
             )]
         }
-        RunEvent::Waiting { node, doing } => {
+        Event::Waiting { node, doing } => {
             vec![rows.format(node.as_str(), "", &paint.warning(doing))]
         }
         // Print only the preflight survey, not those that follow each change.
-        RunEvent::Seen { what: Observation::Node(seen) }
-            if !state.went
+        Event::Seen { what: Observation::Node(seen) }
+            if !state.is_confirmed()
                 && state.node(&seen.node).and_then(|n| n.step) == Some(Step::Preflight) =>
         {
             vec![rows.format(seen.node.as_str(), Step::Preflight.id(), &format_survey(seen))]
         }
-        RunEvent::Seen { what: Observation::Changes { .. } }
-            if !state.went && !state.changes.is_empty() =>
+        Event::Seen { what: Observation::Changes { .. } }
+            if !state.is_confirmed() && !state.changes.is_empty() =>
         {
             format_changes(state)
         }
-        RunEvent::StepEnded { step: Step::Preflight, outcome: StepOutcome::Unchanged, .. }
-        | RunEvent::StepEnded { step: Step::Members, outcome: StepOutcome::Done, .. } => Vec::new(),
-        RunEvent::StepEnded { outcome: StepOutcome::Differs | StepOutcome::Unchanged, .. }
+        Event::StepEnded { step: Step::Preflight, outcome: StepOutcome::Unchanged, .. }
+        | Event::StepEnded { step: Step::Members, outcome: StepOutcome::Done, .. } => Vec::new(),
+        Event::StepEnded { outcome: StepOutcome::Differs | StepOutcome::Unchanged, .. }
             if is_brief_check =>
         {
             Vec::new()
         }
         // A change passes through steps that it does not need, and ends with a check of all of them.
-        RunEvent::StepEnded { step, outcome: StepOutcome::Unchanged, .. }
+        Event::StepEnded { step, outcome: StepOutcome::Unchanged, .. }
             if *step != Step::Verify && !state.changes.is_empty() && !verbose =>
         {
             Vec::new()
         }
-        RunEvent::StepEnded { node, step, outcome, took_ms, .. } => {
+        Event::StepEnded { node, step, outcome, took_ms, .. } => {
             let node_state = state.node(node);
             let text = format_step_outcome(node_state, *step, *outcome, paint);
             vec![rows.format(
@@ -135,7 +128,7 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
                 &format!("{text}  {}", units::seconds(*took_ms)),
             )]
         }
-        RunEvent::TaskEnded { node, task, outcome, took_ms } => {
+        Event::TaskEnded { node, task, outcome, took_ms } => {
             let title = task_title(state, node, task);
             let row = |text: &String| rows.format(node.as_str(), task.step.id(), text);
             let texts = format_task_outcome(&title, task.step, outcome, *took_ms, paint, verbose);
@@ -143,27 +136,28 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
                 output_tail(outcome).iter().map(|line| rows.format("", "", &format!("| {line}")));
             texts.iter().map(row).chain(tail).collect()
         }
-        RunEvent::Output { node, task, lines, .. } if verbose => lines
+        Event::Output { node, task, lines, .. } if verbose => lines
             .iter()
             .map(|line| rows.format(node.as_str(), task.step.id(), &format!("| {line}")))
             .collect(),
         // The summary prints the verdict.
-        RunEvent::Found { finding } if state.is_part_of_verdict(finding) => Vec::new(),
-        RunEvent::Found { finding } => {
-            let mut earlier = state.findings.iter().filter(|f| f.id == finding.id && *f != finding);
+        Event::Found { finding } if state.is_part_of_verdict(finding) => Vec::new(),
+        Event::Found { finding } => {
+            let mut earlier =
+                state.findings.iter().filter(|f| f.id == finding.id && !f.reads_like(finding));
             format_finding_after(finding, earlier.next(), paint)
         }
         // Omit a comparison that found no differences.
-        RunEvent::Compared { unlike, ruled_out, .. } if !unlike.is_empty() => {
+        Event::Compared { unlike, ruled_out, .. } if !unlike.is_empty() => {
             format_comparison(unlike, ruled_out)
         }
-        RunEvent::Offered { remedy, .. } => {
+        Event::Offered { remedy, .. } => {
             let title = remedy.title();
             let cost = remedy.cost();
             let up = format!("quorate up {}", state.cluster_argument());
             vec![format!("    option    {title} ({cost}); run `{up}` without --plain")]
         }
-        RunEvent::StopAsked { at_once: false } if state.went => vec![format_stop(state)],
+        Event::StopAsked { at_once: false, .. } if state.is_confirmed() => vec![format_stop(state)],
         _ => Vec::new(),
     }
 }
@@ -328,6 +322,7 @@ fn format_finding_after(finding: &Finding, earlier: Option<&Finding>, paint: Pai
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::logic::findings::{Diagnosis, Wording};
 
     #[test]
     fn only_a_fault_has_something_to_fix() {
@@ -340,8 +335,13 @@ mod tests {
             ("of-a-newer-version", Severity::Look, "to fix"),
             ("large-packets-lost", Severity::Stop, "to fix"),
         ] {
-            let finding =
-                Finding { severity, ..Finding::stop(id, None, String::new(), "", "Act.") };
+            let diagnosis = Diagnosis::new(id, None, Vec::new(), Wording::LogLine);
+            let finding = Finding {
+                severity,
+                cause: String::new(),
+                remedy: "Act.".to_owned(),
+                ..diagnosis.finding()
+            };
             assert_eq!(format_finding(&finding, Paint(false))[1], format!("    {label}    Act."));
         }
     }

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, mem};
 
-use crate::{cluster::MemberName, event::RunEvent};
+use crate::{cluster::MemberName, logic::record::Event};
 
 #[derive(Debug, Default)]
 pub(super) struct Outage {
@@ -25,15 +25,15 @@ pub(super) enum Report {
 }
 
 impl Outage {
-    pub(super) fn apply(&mut self, event: &RunEvent) -> Report {
+    pub(super) fn apply(&mut self, event: &Event) -> Report {
         match event {
-            RunEvent::RunStarted(_) => *self = Self::default(),
-            RunEvent::Lost { node, again: true, .. } => return self.on_lost(node),
-            RunEvent::Lost { node, again: false, .. } => {
+            Event::RunStarted(_) => *self = Self::default(),
+            Event::Lost { node, again: true, .. } => return self.on_lost(node),
+            Event::Lost { node, again: false, .. } => {
                 self.logged_in.remove(node);
                 self.lost.remove(node);
             }
-            RunEvent::Connected { node, .. } if !self.logged_in.insert(node.clone()) => {
+            Event::Connected { node, .. } if !self.logged_in.insert(node.clone()) => {
                 return self.on_reconnected(node);
             }
             _ => {}
@@ -83,9 +83,9 @@ mod tests {
             let node = format!("n{}", &word[1..]).parse().unwrap();
             let text = String::new;
             let event = if word.starts_with('+') {
-                RunEvent::Connected { node, user: text(), root: text(), host: text(), took_ms: 0 }
+                Event::Connected { node, user: text(), root: text(), host: text(), took_ms: 0 }
             } else {
-                RunEvent::Lost { node, reason: text(), again: word.starts_with('-') }
+                Event::Lost { node, reason: text(), again: word.starts_with('-') }
             };
             match outage.apply(&event) {
                 Report::Event => Some(word.to_owned()),

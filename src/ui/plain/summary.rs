@@ -6,19 +6,20 @@ use itertools::Itertools;
 
 use super::lines::Paint;
 use crate::{
-    base::units,
-    cluster::{ClusterName, kubeadm},
-    event::{
-        Ended, Intent, RunStarted, Step, StepOutcome,
-        observation::PathSeen,
+    base::{
+        units,
         words::{all, number},
     },
+    cluster::{ClusterName, kubeadm},
     logic::{
         findings::{FindingId, Fix, Tag, has_tag},
+        record::{Ended, Intent, RunStarted, StepOutcome},
         run_view::{
             Repair, RunView,
             verdict::{Concern, Failure, Proof, RunVerdict, Uncertainty},
         },
+        script::Step,
+        survey::observation::PathSeen,
     },
 };
 

@@ -22,7 +22,7 @@ use self::{
     pages::{Pages, page},
 };
 use crate::{
-    event::Step,
+    logic::script::Step,
     ui::screen::{
         Context, Overlay, PageId, StepStatus,
         cluster::{Live, live},

@@ -17,9 +17,8 @@ use ratatui::layout::Rect;
 
 pub use self::replay::{follow::follow_replay, open as open_replay};
 use crate::{
-    event::Looked,
     logic::{
-        record::Detail,
+        record::{Event, Looked},
         status::{Health, Status},
     },
     runtime::ssh::prompt::Prompt,
@@ -88,7 +87,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
 fn may_change_view(msg: &Msg) -> bool {
     match msg {
         Msg::Key(_) | Msg::Mouse(_) => true,
-        Msg::Run(record) => matches!(record.detail.as_deref(), Some(Detail::Paused { .. })),
+        Msg::Run(record) => matches!(record.event, Event::Paused { .. }),
         _ => false,
     }
 }
@@ -152,7 +151,8 @@ fn recorded_view(model: &Model) -> Option<Looked> {
         None
     };
     let step = step.or(node.step).or_else(|| model.step())?;
-    Some(Looked { node: node.plan.name.clone(), step, guided, by_hand })
+    let leads_chapters = model.run.changes.is_empty();
+    Some(Looked { node: node.plan.name.clone(), step, guided, by_hand, leads_chapters })
 }
 
 fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {

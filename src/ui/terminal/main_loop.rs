@@ -94,15 +94,14 @@ mod tests {
     use ratatui::backend::TestBackend;
 
     use super::*;
-    use crate::runtime::history::run_log_reader::parse_event;
-    use crate::{event::RunEvent, logic::record::Record};
+    use crate::logic::record::{Event, Record};
 
     #[test]
     fn a_key_that_starts_another_run_is_answered_before_the_screen_closes() {
         let mut model = Model::default();
         model.capabilities.rerun = true;
         for line in include_str!("../../../tests/fixtures/screens/agrees.ndjson").lines() {
-            update(&mut model, Msg::Run(Box::new(parse_event(line).unwrap())));
+            update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).unwrap())));
         }
         let (messages, inbox) = channel();
         messages.send(Msg::Key(crossterm::event::KeyCode::Char('r').into())).unwrap();
@@ -139,7 +138,7 @@ mod tests {
     fn a_flood_of_events_costs_few_frames_and_loses_none() {
         let (messages, inbox) = channel();
         for ms in 0..5000 {
-            let record = Record::new(ms, RunEvent::Marked { text: "x".to_owned() });
+            let record = Record::new(ms, Event::Marked { text: "x".to_owned() });
             messages.send(Msg::Run(Box::new(record))).unwrap();
         }
         messages.send(Msg::Terminate).unwrap();

@@ -9,7 +9,10 @@ use std::{
 
 use quorate::{
     cluster::{Cluster, Identity, Login, Member, TlsPaths},
-    event::{Ended, Intent, StepOutcome, TaskOutcome, state::TaskState, table},
+    logic::{
+        record::{Ended, Intent, StepOutcome, TaskOutcome},
+        run_view::{node::TaskState, table},
+    },
     pki::{Pairs, issue_for},
     ui::screen::{Model, PageId},
 };
@@ -95,7 +98,11 @@ fn run_logs_lose_nothing_and_end_as_they_did() {
     for (log, intent, ended, went) in runs {
         let run = folded(&stored(&format!("state/runs/{log}.ndjson")));
         let started = run.started.as_ref().unwrap();
-        assert_eq!((started.intent, run.ended, run.went), (intent, Some(ended), went), "{log}");
+        assert_eq!(
+            (started.intent, run.ended, run.is_confirmed()),
+            (intent, Some(ended), went),
+            "{log}"
+        );
         let names: Vec<_> = run.nodes.iter().map(|node| node.plan.name.as_str()).collect();
         assert_eq!(names, ["icc-etcd-1", "icc-etcd-2", "icc-etcd-3", "icc-etcd-4", "icc-etcd-5"]);
     }

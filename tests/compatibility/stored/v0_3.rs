@@ -27,12 +27,13 @@ use std::{
 
 use quorate::{
     cluster::{Cluster, EtcdVersion, etcd::Source},
-    event::{By, Ended, Hint, Step, table},
     logic::{
         record::{
-            Detail,
+            By, Ended, Event, Hint, Observation,
             change::{Cost, PlannedChange, Subject},
         },
+        run_view::table,
+        script::Step,
         training::{course::Course, exercise::Exercise},
     },
     runtime::{
@@ -83,14 +84,14 @@ fn only_run(log: &str) -> Run {
     run
 }
 
-fn details(run: &Run) -> impl Iterator<Item = &Detail> {
-    run.events.iter().filter_map(|record| record.detail.as_deref())
+fn events(run: &Run) -> impl Iterator<Item = &Event> {
+    run.events.iter().map(|record| &record.event)
 }
 
 /// The changes as they were listed for the review.
 fn planned_changes(run: &Run) -> &[PlannedChange] {
-    let mut lists = details(run).filter_map(|detail| match detail {
-        Detail::Changes { remaining, .. } => Some(remaining),
+    let mut lists = events(run).filter_map(|event| match event {
+        Event::Seen { what: Observation::Changes { remaining, .. } } => Some(remaining),
         _ => None,
     });
     lists.next().unwrap()
@@ -147,7 +148,7 @@ fn an_upgrade_keeps_its_versions_its_order_and_its_uploads() {
         );
     }
     assert_eq!(last.differences[0].subject, Subject::Package);
-    assert!(details(&run).any(|detail| matches!(detail, Detail::Upload { bytes: 23_332_606, .. })));
+    assert!(events(&run).any(|event| matches!(event, Event::Progress { upload: Some(upload), .. } if upload.bytes == 23_332_606)));
 
     let (dir, log) = (tempfile::tempdir().unwrap(), sample(UPGRADE));
     let replay = says(&dir, &["replay", log.to_str().unwrap(), "--plain"]);

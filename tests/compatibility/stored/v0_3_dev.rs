@@ -22,8 +22,8 @@ use std::{
 
 use quorate::{
     cluster::Cluster,
-    event::{Ended, table},
-    runtime::history::{cluster_lock, connections, run_log_reader::parse_event},
+    logic::{record::Ended, run_view::table},
+    runtime::history::{cluster_lock, connections, run_log_reader::parse_log},
     ui::export::frames::{Frame, RenderOptions, render_frames, render_still},
 };
 use ratatui::buffer::Cell;
@@ -54,8 +54,7 @@ fn run_on_sample(command: &str, name: &str, options: &[&str]) -> String {
 /// are on the screen together.
 #[track_caller]
 fn assert_replay_shows(log: &str, moments: &[&[&str]]) {
-    let parse = |line| parse_event(line).unwrap();
-    let events: Vec<_> = text(&sample(log)).lines().map(parse).collect();
+    let events = parse_log(&text(&sample(log)));
     let mut remaining = moments.iter().peekable();
     let on_frame = |frame: &Frame<'_>| {
         // Unlike a replay, an exported frame has no menu.
@@ -72,7 +71,7 @@ fn assert_replay_shows(log: &str, moments: &[&[&str]]) {
 fn each_log_loses_nothing_and_ends_with_the_members_of_its_time() {
     for (log, ids) in LOGS {
         let run = folded(&sample(log));
-        assert_eq!((run.ended, run.went), (Some(Ended::Well), true), "{log}");
+        assert_eq!((run.ended, run.is_confirmed()), (Some(Ended::Well), true), "{log}");
         let tables = [table::observed(&run).unwrap(), run_on_sample("replay", log, &["--plain"])];
         for table in tables {
             for (name, id) in NAMES.into_iter().zip(ids) {

@@ -15,8 +15,7 @@ use std::{
 
 use quorate::{
     cluster::{Cluster, Digest, MemberName},
-    event::Ended,
-    logic::training::course::Course,
+    logic::{record::Ended, training::course::Course},
     runtime::history::lab_record::{CourseChoice, LabRecord},
 };
 use serde_json::Value;

@@ -14,8 +14,10 @@ use std::{
 };
 
 use quorate::{
-    event::Ended,
-    logic::machine_list::{Machine, SshTarget},
+    logic::{
+        machine_list::{Machine, SshTarget},
+        record::Ended,
+    },
     runtime::history::{cluster_lock, connections},
     ui::screen::{PageId, wizard::answers::nodes::Row},
 };

@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use quorate::{
-    event::Ended,
+    logic::record::Ended,
     runtime::history::{cluster_lock, connections},
     ui::screen::{PageId, wizard::answers::etcd},
 };

@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use quorate::{event::Ended, runtime::history::connections};
+use quorate::{logic::record::Ended, runtime::history::connections};
 
 use super::{
     assert_plans_saved_members, copy_folder, folded, lines, resume_draft, says, screen, text,

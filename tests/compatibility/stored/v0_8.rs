@@ -9,7 +9,7 @@ use std::{
 };
 
 use quorate::{
-    event::Ended,
+    logic::record::Ended,
     runtime::history::{cluster_lock, connections},
 };
 

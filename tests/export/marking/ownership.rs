@@ -1,9 +1,6 @@
 //! Whose work a file is: the folder says who has handed it in, and the report whose cluster it is.
 
-use quorate::{
-    logic::{record::Record, training::course::Course},
-    runtime::history::run_log_reader::parse_event,
-};
+use quorate::logic::{record::Record, training::course::Course};
 use serde_json::{Value, json};
 
 use super::Class;
@@ -19,7 +16,7 @@ fn course_without_requirements() -> &'static Course {
 /// A lab on the university's machines. All share their token, addresses and starting second.
 fn own_machines(course: &Course, login_ms: u64) -> String {
     let delay = |line: &str| {
-        let mut record: Record = parse_event(line).expect("a record");
+        let mut record: Record = serde_json::from_str(line).expect("a record");
         record.ms += login_ms;
         serde_json::to_string(&record).expect("JSON") + "\n"
     };

@@ -1,13 +1,13 @@
 //! What is required and counted on machines that must not be broken.
 
 use quorate::{
-    event::Step,
     logic::{
         findings::shell::ShellContext,
-        record::{Entry, Record},
+        record::Record,
+        script::Step,
         training::{course::Course, handout},
     },
-    runtime::history::{run_log_reader::parse_event, runs},
+    runtime::history::{run_log_reader::parse_log, runs},
     ui::export::report::{Detail, markdown},
 };
 
@@ -40,8 +40,7 @@ fn a_locked_exercise_is_not_required_and_the_teacher_is_told() {
 #[test]
 fn the_handouts_mistakes_are_listed_once_and_do_not_count() {
     let log = include_str!("../../fixtures/0.5/student/setup.ndjson");
-    let mut records: Vec<Record> =
-        log.lines().map(|line| parse_event(line).expect("a record")).collect();
+    let mut records = parse_log(log);
     let run = runs::split(&records).remove(0);
 
     for node in &run.started.members {
@@ -53,11 +52,8 @@ fn the_handouts_mistakes_are_listed_once_and_do_not_count() {
             "mv: cannot move 'etcd.default' to '/etc/default/etcd': Permission denied",
         ] {
             let found = shell.find_mistake(&[line]).expect("a mistake").diagnosis;
-            let Entry { event, detail } =
-                handout::diagnosed_mistake(&node.name, Step::Configure, &found)
-                    .expect("a mistake")
-                    .into();
-            records.push(Record { ms: run.state.ms, event, detail });
+            let mistake = handout::diagnosed_mistake(&node.name, Step::Configure, &found);
+            records.push(Record::new(run.state.ms, mistake.expect("a mistake")));
         }
     }
 

@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeMap, fs};
 
-use quorate::{event::RunEvent, logic::steps::OperationKind};
+use quorate::logic::{record::Event, steps::OperationKind};
 
 use crate::support::{
     background::{BackgroundRun, SWITCH},
@@ -117,11 +117,11 @@ fn assert_ran_as_logged(lab: &Lab, log: &str) {
     let (mut planned, mut compared) = (BTreeMap::new(), 0);
     for event in events(log) {
         match event {
-            RunEvent::Planned { node, tasks, .. } => {
+            Event::Planned { node, tasks, .. } => {
                 planned
                     .extend(tasks.into_iter().map(|task| ((node.clone(), task.id.clone()), task)));
             }
-            RunEvent::TaskStarted { node, task } => {
+            Event::TaskStarted { node, task } => {
                 let task = &planned[&(node.clone(), task)];
                 // Only a key's content differs from the line that stands for it.
                 let parts = task

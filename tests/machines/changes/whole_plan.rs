@@ -5,7 +5,7 @@
 use std::{collections::BTreeMap, env};
 
 use quorate::logic::record::{
-    Detail,
+    Event, Observation,
     change::{Cost, Difference, PlannedChange, Subject},
 };
 
@@ -75,8 +75,8 @@ fn compare_plan_with_reality(cluster: &Scenario<'_>) {
     let (before, text) = (states(cluster), cluster.run(&["plan", "--live"]));
     let up = cluster.lab().quorate(&["up", cluster.save(), "--json", "--yes"]);
     let log = parse_log(&up.stdout);
-    let plan = log.iter().find_map(|record| match record.detail.as_deref() {
-        Some(Detail::Changes { remaining, .. }) => Some(remaining),
+    let plan = log.iter().find_map(|record| match &record.event {
+        Event::Seen { what: Observation::Changes { remaining, .. } } => Some(remaining),
         _ => None,
     });
     let findings = up.stdout.lines().filter(|line| line.contains(r#""is":"found""#));

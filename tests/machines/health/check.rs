@@ -4,7 +4,7 @@ use std::{fs, net::TcpStream};
 
 use quorate::{
     cluster::{CLIENT_PORT, Release, Secret},
-    event::{RunEvent, TaskOutcome},
+    logic::record::{Event, TaskOutcome},
     runtime::ssh::https::{Request, TlsClient},
 };
 
@@ -65,7 +65,7 @@ pub(crate) fn check_reports_what_matches_and_what_differs_and_changes_nothing(la
     };
     assert!(says.contains(&"is:        ETCD_NAME=icc-etcd-9".to_owned()), "{says:?}");
     assert!(says.contains(&"should be: ETCD_NAME=icc-etcd-1".to_owned()), "{says:?}");
-    assert!(!events.iter().any(|e| matches!(e, RunEvent::TaskStarted { .. })));
+    assert!(!events.iter().any(|e| matches!(e, Event::TaskStarted { .. })));
 }
 
 pub(crate) fn a_members_name_cannot_reach_the_terminal(lab: &Lab) {

@@ -2,7 +2,7 @@
 
 use std::{fs, path::PathBuf, process::Command};
 
-use quorate::event::Step;
+use quorate::logic::script::Step;
 use rustix::process::Signal;
 
 use crate::support::{

@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use quorate::event::{RunEvent, Step};
+use quorate::logic::{record::Event, script::Step};
 
 use crate::support::{
     background::BackgroundRun,
@@ -18,7 +18,7 @@ grep -c '^ETCD_INITIAL_CLUSTER\\(_STATE\\)\\?=' /etc/default/etcd
 ";
 
 /// `up`, killed when that happens, leaves no file half written; `up` again ends healthy.
-fn killed_when(lab: &Lab, packages: bool, what: &str, when: impl Fn(&RunEvent) -> bool) {
+fn killed_when(lab: &Lab, packages: bool, what: &str, when: impl Fn(&Event) -> bool) {
     let sums = format!("for f in {MANAGED_FILES}; do [ ! -e $f ] || sha256sum $f; done\n");
     let whole = lab.run_on_all(&sums);
     let settled = lab.run_on_all(SETTLED);
@@ -68,7 +68,7 @@ pub(crate) fn killed_during_packages(lab: &Lab) {
         lab,
         true,
         "apt's progress",
-        |e| matches!(e, RunEvent::Progress { percent, .. } if *percent > 60),
+        |e| matches!(e, Event::Progress { percent, .. } if *percent > 60),
     );
 }
 
@@ -102,7 +102,7 @@ pub(crate) fn a_replacement_continues_whenever_it_is_killed_or_cut_off(lab: &Lab
     lose();
     let mut going = BackgroundRun::up_with_json(lab);
     assert_eq!(going.wait_for_exit(), 0);
-    let went = |event: &RunEvent| matches!(event, RunEvent::Went);
+    let went = |event: &Event| matches!(event, Event::Went);
     let (all, began) = (going.seen.len(), going.seen.iter().position(went).expect("a go"));
     for moment in 0..moments {
         lose();
@@ -135,17 +135,17 @@ pub(crate) fn ctrl_c_stops_between_changes(lab: &Lab) {
     for _ in lab.nodes() {
         going.wait_for_event(
             "apt starts on each node",
-            |e| matches!(e, RunEvent::TaskStarted { task, .. } if task.name == "packages"),
+            |e| matches!(e, Event::TaskStarted { task, .. } if task.name == "packages"),
         );
     }
-    going.wait_for_event("apt at work", |e| matches!(e, RunEvent::Progress { .. }));
+    going.wait_for_event("apt at work", |e| matches!(e, Event::Progress { .. }));
     going.interrupt();
     assert_eq!(going.wait_for_exit(), 130);
     // What ran was let come to its end, and nothing was begun after it.
-    let asked = going.seen.iter().position(|e| matches!(e, RunEvent::StopAsked { .. }));
+    let asked = going.seen.iter().position(|e| matches!(e, Event::StopAsked { .. }));
     let after = going.seen.get(asked.expect("it was heard")..).unwrap_or_default();
     assert!(after.iter().any(|e| is_task_end(e, Step::Install, "packages")), "{after:?}");
-    assert!(!after.iter().any(|e| matches!(e, RunEvent::TaskStarted { .. })), "{after:?}");
+    assert!(!after.iter().any(|e| matches!(e, Event::TaskStarted { .. })), "{after:?}");
     lab.run_on_all("dpkg --audit; dpkg-query -W etcd-server\n");
     assert_eq!(lab.run_on("icc-etcd-1", "systemctl is-active etcd || :\n"), "inactive");
 
@@ -160,11 +160,11 @@ pub(crate) fn a_run_reconnects_to_a_machine_that_reboots_during_packages(lab: &L
     let boot = lab.run_on(NODE, "cat /proc/sys/kernel/random/boot_id\n");
     let mut going = BackgroundRun::up_with_json(lab);
     going.wait_for_event("dpkg at work there", |e| match e {
-        RunEvent::Progress { node, percent, .. } => node.as_str() == NODE && *percent > 60,
+        Event::Progress { node, percent, .. } => node.as_str() == NODE && *percent > 60,
         _ => false,
     });
     lab.try_run_on(NODE, "reboot -f\n");
-    going.wait_for_event("the loss", |e| matches!(e, RunEvent::Lost { again: true, .. }));
+    going.wait_for_event("the loss", |e| matches!(e, Event::Lost { again: true, .. }));
     assert_eq!(going.wait_for_exit(), 0, "{:#?}", going.recent_events());
     wait_until("the reboot", || lab.run_on(NODE, "cat /proc/sys/kernel/random/boot_id\n") != boot);
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_prints("practice is up");

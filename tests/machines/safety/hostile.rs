@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use quorate::event::{Ended, Observation, RunEvent};
+use quorate::logic::record::{Ended, Event, Observation};
 use rustix::process::{Pid, Signal};
 
 use crate::{
@@ -69,15 +69,15 @@ pub(crate) fn a_server_that_floods_is_named_and_the_others_are_checked(lab: &Lab
         check.wait_for_event("its end", |event| {
             memory = peak_memory(pid).unwrap_or_default().max(memory);
             match event {
-                RunEvent::Seen { what: Observation::Member(member) } => {
+                Event::Seen { what: Observation::Member(member) } => {
                     answered.push(member.node.to_string());
                 }
-                RunEvent::Found { finding } => {
+                Event::Found { finding } => {
                     named |= finding.node.as_ref().is_some_and(|node| node.as_str() == BAD);
                 }
                 _ => {}
             }
-            matches!(event, RunEvent::RunEnded { .. })
+            matches!(event, Event::RunEnded { .. })
         });
         finish_in_time(&mut check);
         answered.sort();
@@ -94,13 +94,11 @@ pub(crate) fn ctrl_c_ends_a_check_of_a_server_that_drips(lab: &Lab) {
         let mut check = start_check(&mut cluster, &server);
         // The two others are waiting for the third then.
         for node in &NODES[..2] {
-            check.wait_for_event(node, |e| {
-                matches!(e, RunEvent::Seen { what: Observation::Node(_) })
-            });
+            check.wait_for_event(node, |e| matches!(e, Event::Seen { what: Observation::Node(_) }));
         }
         check.signal(signal);
         let stopped = Instant::now();
-        check.wait_for_event(name, |e| matches!(e, RunEvent::RunEnded { ended: Ended::Stopped }));
+        check.wait_for_event(name, |e| matches!(e, Event::RunEnded { ended: Ended::Stopped, .. }));
         assert_eq!(finish_in_time(&mut check), 130, "{name}");
         let label = format!("exit after `kill -{name}`");
         speed::record_time(&label, stopped.elapsed(), Duration::from_secs(2));

@@ -2,7 +2,11 @@
 
 use std::fs;
 
-use quorate::event::{RunEvent, Severity, Step, TaskOutcome};
+use quorate::logic::{
+    findings::Severity,
+    record::{Event, TaskOutcome},
+    script::Step,
+};
 use rustix::process::Signal;
 use tempfile::TempDir;
 
@@ -60,7 +64,7 @@ fn one_goes_on(mut runs: [BackgroundRun; 2]) -> usize {
     let changes = runs.each_ref().map(changed);
     assert!(changes.contains(&0) && changes != [0, 0], "{changes:?} {codes:?}");
     let reasons = second.seen.iter().filter(|event| match event {
-        RunEvent::Found { finding } => finding.severity == Severity::Stop,
+        Event::Found { finding } => finding.severity == Severity::Stop,
         _ => false,
     });
     let reasons = reasons.count();
@@ -69,8 +73,8 @@ fn one_goes_on(mut runs: [BackgroundRun; 2]) -> usize {
     number
 }
 
-fn finds(event: &RunEvent, id: &str) -> bool {
-    matches!(event, RunEvent::Found { finding } if finding.id == id)
+fn finds(event: &Event, id: &str) -> bool {
+    matches!(event, Event::Found { finding } if finding.id == id)
 }
 
 pub(crate) fn two_runs_of_up_in_the_same_second_make_one_cluster(lab: &Lab) {
@@ -119,7 +123,7 @@ pub(crate) fn a_second_run_names_the_lock_holder_and_read_only_commands_work(lab
     assert_eq!(second.wait_for_exit(), 3);
     assert_eq!(changed(&second), 0);
     let told = second.seen.iter().find(|event| finds(event, "node-in-use")).expect("a reason");
-    let RunEvent::Found { finding } = told else { unreachable!() };
+    let Event::Found { finding } = told else { unreachable!() };
     let host = fs::read_to_string("/proc/sys/kernel/hostname").expect("a name");
     for words in ["jo has been at work on icc-etcd-", host.trim(), " since ", " UTC"] {
         assert!(finding.says.contains(words), "{words:?}: {}", finding.says);
@@ -157,7 +161,7 @@ pub(crate) fn the_program_that_a_stopped_run_left_behind_is_named(lab: &Lab) {
 
     let mut second = up_as_colleague(lab, &state, cluster.save());
     second.wait_for_event("the program", |event| {
-        matches!(event, RunEvent::Waiting { doing, .. } if doing.ends_with("its apt-get is still running"))
+        matches!(event, Event::Waiting { doing, .. } if doing.ends_with("its apt-get is still running"))
     });
     lab.run_on(node, "touch /run/go\n");
     assert_eq!(second.wait_for_exit(), 0, "{:?}", second.recent_events());

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use quorate::event::RunEvent;
+use quorate::logic::record::Event;
 use tempfile::TempDir;
 
 use crate::support::lab::{Lab, NODES, wait_until};
@@ -135,9 +135,9 @@ pub(crate) fn a_member_without_its_disk_does_not_start_and_one_without_its_addre
 }
 
 /// The text of a task, as a run shows it.
-fn change(events: &[RunEvent], node: &str, name: &str) -> String {
+fn change(events: &[Event], node: &str, name: &str) -> String {
     let tasks = events.iter().filter_map(|event| match event {
-        RunEvent::Planned { node: on, tasks, .. } if on.as_str() == node => Some(tasks),
+        Event::Planned { node: on, tasks, .. } if on.as_str() == node => Some(tasks),
         _ => None,
     });
     tasks.flatten().find(|task| task.id.name == name).expect("that task").change.clone()

@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use quorate::event::TaskOutcome;
+use quorate::logic::record::TaskOutcome;
 
 use crate::{
     speed,

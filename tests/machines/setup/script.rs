@@ -6,7 +6,7 @@ use std::{
     time::Instant,
 };
 
-use quorate::event::{RunEvent, TaskOutcome};
+use quorate::logic::record::{Event, TaskOutcome};
 use tempfile::TempDir;
 
 use crate::support::{
@@ -44,7 +44,7 @@ pub(crate) fn promise_1_the_exported_script_has_the_same_commands_and_makes_the_
     let up = lab.quorate(&["up", &lab.file(), "--json", "--yes"]);
     let mut compared = 0;
     for event in up.assert_exit(0).events() {
-        let RunEvent::Planned { tasks, .. } = event else { continue };
+        let Event::Planned { tasks, .. } = event else { continue };
         for task in tasks {
             for text in [task.holds, task.change] {
                 // The key's content has its own way into the script.

@@ -9,7 +9,7 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use quorate::event::{RunEvent, Stamped};
+use quorate::logic::record::{Event, Record};
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
@@ -38,7 +38,7 @@ pub(crate) struct BackgroundRun {
     partial_line: Vec<u8>,
     pub(crate) tasks: Vec<TaskStart>,
     /// The events that have been read so far.
-    pub(crate) seen: Vec<RunEvent>,
+    pub(crate) seen: Vec<Event>,
 }
 
 impl Drop for BackgroundRun {
@@ -87,11 +87,7 @@ impl BackgroundRun {
 
     /// Reads events until one matches. Panics if the run ends first.
     #[track_caller]
-    pub(crate) fn wait_for_event(
-        &mut self,
-        what: &str,
-        mut matches: impl FnMut(&RunEvent) -> bool,
-    ) {
+    pub(crate) fn wait_for_event(&mut self, what: &str, mut matches: impl FnMut(&Event) -> bool) {
         loop {
             let has_ended = self.has_ended();
             while let Some(event) = self.read_event() {
@@ -106,12 +102,12 @@ impl BackgroundRun {
 
     /// Reads up to the run's last event, and returns the exit code.
     pub(crate) fn wait_for_exit(&mut self) -> i32 {
-        self.wait_for_event("its end", |event| matches!(event, RunEvent::RunEnded { .. }));
+        self.wait_for_event("its end", |event| matches!(event, Event::RunEnded { .. }));
         self.finish().code
     }
 
     /// The last 20 events, for failure messages.
-    pub(crate) fn recent_events(&self) -> &[RunEvent] {
+    pub(crate) fn recent_events(&self) -> &[Event] {
         &self.seen[self.seen.len().saturating_sub(20)..]
     }
 
@@ -208,18 +204,18 @@ impl BackgroundRun {
     }
 
     /// `None` if the next event has not been written yet.
-    fn read_event(&mut self) -> Option<&RunEvent> {
+    fn read_event(&mut self) -> Option<&Event> {
         self.log = self.log.take().or_else(|| self.open_log());
         self.log.as_mut()?.read_until(b'\n', &mut self.partial_line).expect("the run log");
         let line = self.partial_line.strip_suffix(b"\n")?;
-        let stamped: Stamped = serde_json::from_slice(line).expect("an event");
+        let record: Record = serde_json::from_slice(line).expect("an event");
         self.partial_line.clear();
 
-        if let RunEvent::TaskStarted { node, task } = &stamped.event {
-            let at = self.spawned_at + Duration::from_millis(stamped.ms);
+        if let Event::TaskStarted { node, task } = &record.event {
+            let at = self.spawned_at + Duration::from_millis(record.ms);
             self.tasks.push(TaskStart { node: node.to_string(), task: task.to_string(), at });
         }
-        self.seen.push(stamped.event);
+        self.seen.push(record.event);
         self.seen.last()
     }
 }

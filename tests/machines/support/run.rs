@@ -2,9 +2,9 @@
 
 use std::{fs, os::unix::process::ExitStatusExt, path::Path, process::Output, time::Duration};
 
-use quorate::{
-    event::{RunEvent, Step, TaskOutcome},
-    logic::record::Record,
+use quorate::logic::{
+    record::{Event, Record, TaskOutcome},
+    script::Step,
 };
 
 /// The result of a finished quorate process.
@@ -63,7 +63,7 @@ impl RunOutput {
     }
 
     /// Parses the output of a run with `--json`.
-    pub(crate) fn events(&self) -> Vec<RunEvent> {
+    pub(crate) fn events(&self) -> Vec<Event> {
         events(&self.stdout)
     }
 }
@@ -90,7 +90,7 @@ pub(crate) fn parse_log(log: &str) -> Vec<Record> {
 }
 
 /// Parses a run log, and drops the timestamps.
-pub(crate) fn events(log: &str) -> Vec<RunEvent> {
+pub(crate) fn events(log: &str) -> Vec<Event> {
     parse_log(log).into_iter().map(|stamped| stamped.event).collect()
 }
 
@@ -104,9 +104,9 @@ pub(crate) fn read_run_log(state: &Path) -> String {
 }
 
 /// Returns each task's outcome, labeled with its node and task ID.
-pub(crate) fn task_outcomes(events: &[RunEvent]) -> Vec<(String, TaskOutcome)> {
-    let ended = |event: &RunEvent| match event {
-        RunEvent::TaskEnded { node, task, outcome, .. } => {
+pub(crate) fn task_outcomes(events: &[Event]) -> Vec<(String, TaskOutcome)> {
+    let ended = |event: &Event| match event {
+        Event::TaskEnded { node, task, outcome, .. } => {
             Some((format!("{node} {task}"), outcome.clone()))
         }
         _ => None,
@@ -115,6 +115,6 @@ pub(crate) fn task_outcomes(events: &[RunEvent]) -> Vec<(String, TaskOutcome)> {
 }
 
 /// Whether `event` is the end of the given task, on any node.
-pub(crate) fn is_task_end(event: &RunEvent, step: Step, name: &str) -> bool {
-    matches!(event, RunEvent::TaskEnded { task, .. } if task.step == step && task.name == name)
+pub(crate) fn is_task_end(event: &Event, step: Step, name: &str) -> bool {
+    matches!(event, Event::TaskEnded { task, .. } if task.step == step && task.name == name)
 }

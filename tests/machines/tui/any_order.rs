@@ -2,7 +2,7 @@
 
 use std::{env, fs, ops::Range, path::Path};
 
-use quorate::{cluster::quorum, event::Step};
+use quorate::{cluster::quorum, logic::script::Step};
 
 use super::{
     by_hand::{F2, STEP_TIMEOUT_FACTOR, predict_in_menu, select},

@@ -6,9 +6,9 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use quorate::{
-    event::Step,
-    logic::training::lesson::{Block, lesson},
+use quorate::logic::{
+    script::Step,
+    training::lesson::{Block, lesson},
 };
 use tempfile::TempDir;
 

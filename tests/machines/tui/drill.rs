@@ -3,13 +3,10 @@
 
 use std::{path::Path, time::Duration};
 
-use quorate::{
-    event::{RunEvent, drill::Drilled},
-    logic::{
-        record::Record,
-        run_view::{RunView, cluster::ClusterHealth},
-        training::drill::{RENEWAL_INTERVAL, RESTART_AFTER_SECS},
-    },
+use quorate::logic::{
+    record::{Event, Record, drill::Drilled},
+    run_view::{RunView, cluster::ClusterHealth},
+    training::drill::{RENEWAL_INTERVAL, RESTART_AFTER_SECS},
 };
 use rustix::process::Signal;
 use tempfile::TempDir;
@@ -63,7 +60,7 @@ fn first_stop(session: &mut Session) {
 fn drill_events(state: &Path) -> Vec<(u64, Drilled)> {
     let drilled =
         parse_log(&read_run_log(state)).into_iter().filter_map(|stamped| match stamped.event {
-            RunEvent::Drill { what } => Some((stamped.ms, what)),
+            Event::Drill { what } => Some((stamped.ms, what)),
             _ => None,
         });
     drilled.collect()
@@ -158,7 +155,7 @@ pub(crate) fn in_thirty_drills_an_election_is_never_called_a_lost_quorum(lab: &L
     for line in read_run_log(lab.state()).lines() {
         let record: Record = serde_json::from_str(line).expect("a record");
         stops +=
-            usize::from(matches!(record.event, RunEvent::Drill { what: Drilled::Stopping { .. } }));
+            usize::from(matches!(record.event, Event::Drill { what: Drilled::Stopping { .. } }));
         view.apply(&record);
         assert_ne!(view.cluster(Some(record.ms)).health, ClusterHealth::NoQuorum, "{line}");
     }

@@ -1,14 +1,11 @@
 //! The checks of tutorials and predictions, without the screen: what they print after a wrong way.
 
-use quorate::{
-    event::Step,
-    logic::{
-        script::quote,
-        training::{
-            course::Course,
-            exercise::Placeholders,
-            predictions::{Source, script},
-        },
+use quorate::logic::{
+    script::{Step, quote},
+    training::{
+        course::Course,
+        exercise::Placeholders,
+        predictions::{Source, script},
     },
 };
 

@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use quorate::event::{RunEvent, TaskOutcome};
+use quorate::logic::record::{Event, TaskOutcome};
 use tempfile::TempDir;
 
 use crate::{
@@ -49,7 +49,7 @@ fn run_until_failure(lab: &Lab, folder: &Path) -> Session {
 }
 
 /// Waits for the run to finish, and returns its events.
-fn wait_for_success(mut session: Session, folder: &Path) -> Vec<RunEvent> {
+fn wait_for_success(mut session: Session, folder: &Path) -> Vec<Event> {
     session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
     session.press("q");
     let (code, screen) = session.wait_for_exit();
@@ -201,7 +201,7 @@ pub(crate) fn a_failed_setup_is_undone_and_its_support_bundle_has_no_key(lab: &L
     let bundle: Vec<_> = bundle.collect();
     let [bundle] = bundle.as_slice() else { panic!("one bundle: {bundle:?}") };
     let events = events(&fs::read_to_string(bundle.join("run.ndjson")).expect("a log"));
-    assert!(events.iter().any(|event| matches!(event, RunEvent::Judged { .. })), "to its verdict");
+    assert!(events.iter().any(|event| matches!(event, Event::Judged { .. })), "to its verdict");
     assert_no_key_in(lab, bundle);
 
     session.pick(DOWN, "Undo everything");

@@ -7,9 +7,8 @@ use std::{
 
 use quorate::{
     cluster::Cluster,
-    event::RunEvent,
     logic::{
-        record::Record,
+        record::{Event, Record},
         training::{
             course::Course,
             exercise::{Exercise, Repair},
@@ -188,7 +187,7 @@ fn assert_report_lists_the_work(lab: &Lab, state: &Path) {
 fn assert_replay_shows_fault_and_repair(state: &Path) {
     let log = fs::read_to_string(&files(&state.join("runs/practice"), "ndjson")[1]).expect("a log");
     let events = parse_log(&log);
-    let is_start = |stamped: &&Record| matches!(stamped.event, RunEvent::RunStarted(_));
+    let is_start = |stamped: &&Record| matches!(stamped.event, Event::RunStarted(_));
     let repair = events.iter().filter(is_start).nth(1).expect("the repair is in the same log");
     let frame = render_still(&events, repair.ms - 1, &RenderOptions::default());
     let frame: String = frame.content.iter().map(ratatui::buffer::Cell::symbol).collect();

@@ -1,6 +1,6 @@
 //! A student types the lab's handout as it is, and corrects it only from the screen.
 
-use quorate::event::Step;
+use quorate::logic::script::Step;
 
 use super::{
     by_hand::{STEP_TIMEOUT_FACTOR, open_next_step, run_step},

@@ -3,7 +3,7 @@
 use std::{fs, path::Path};
 
 use itertools::Itertools;
-use quorate::event::Step;
+use quorate::logic::script::Step;
 
 use super::{
     by_hand::{STEP_TIMEOUT_FACTOR, answer_if_asked, hand_over, select, switch_to},

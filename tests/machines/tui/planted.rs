@@ -1,6 +1,6 @@
 //! Mistakes that have many symptoms, and an outage, for a student to run into.
 
-use quorate::event::Step;
+use quorate::logic::script::Step;
 
 use super::lab_student::corrected_settings;
 use crate::{

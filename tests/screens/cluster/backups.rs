@@ -140,7 +140,7 @@ fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
 
     let mut model = model_at(HEALTHY, 500);
     model.inputs_mut().request = Arc::new(Operation::Restore(verified()).into());
-    model.run.operation = Some(model.inputs.request.operation.kind());
+    model.run.operation = model.inputs.request.operation.kind();
     crate::select_entry(&mut model, "Guided, step by step");
     for _ in 0..2 {
         assert!(enter(&mut model).is_empty());
@@ -152,7 +152,7 @@ fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
 
     let mut model = model_at(HEALTHY, 500);
     model.inputs_mut().request = Arc::new(Operation::Restore(verified()).into());
-    model.run.operation = Some(model.inputs.request.operation.kind());
+    model.run.operation = model.inputs.request.operation.kind();
     crate::select_entry(&mut model, "Guided, step by step");
     key(&mut model, KeyCode::Left);
     assert!(enter(&mut model).is_empty());

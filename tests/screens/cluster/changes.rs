@@ -1,16 +1,13 @@
 //! *Make changes*: what can be done to a running cluster.
 
 use crossterm::event::KeyCode;
-use quorate::{
-    runtime::history::run_log_reader::parse_event,
-    ui::screen::{
-        Effect, Exit, Model, Msg, PageId,
-        cluster::{
-            operations,
-            pages::cluster::{ClusterAction, choices},
-        },
-        update,
+use quorate::ui::screen::{
+    Effect, Exit, Model, Msg, PageId,
+    cluster::{
+        operations,
+        pages::cluster::{ClusterAction, choices},
     },
+    update,
 };
 
 use crate::{HEALTHY, draw, key, model_at, snapshot};
@@ -48,8 +45,8 @@ fn every_operation_is_offered_and_enter_leads_to_its_plan() {
 fn a_restart_shows_the_busy_member_and_the_others_as_up() {
     let mut model = Model::default();
     for line in crate::ROLLED_BACK.lines() {
-        update(&mut model, Msg::Run(Box::new(parse_event(line).expect("an event"))));
-        if line.contains("task_started") && line.contains("start.started") {
+        update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
+        if line.contains("member_transition") {
             break;
         }
     }

@@ -6,14 +6,13 @@ use crossterm::event::KeyCode;
 use quorate::{
     app::edits::{ClusterFile, EditJob, EditReport},
     cluster::Cluster,
-    event::{Ended, Finding, Observation, RunEvent, Severity},
     logic::{
-        findings::{Key, found, values, warning},
-        record::{Detail, Entry, Record, change::PlannedChange},
+        findings::{Diagnosis, Finding, Fix, Key, Wording, found, values, warning},
+        record::{Ended, Event, Observation, Record, change::PlannedChange},
         steps::Operation,
     },
     pki::Validity,
-    runtime::{history::run_log_reader::parse_event, ssh::prompt::Prompt},
+    runtime::ssh::prompt::Prompt,
     ui::screen::{
         Context, Effect, Exit, Job, JobError, JobResult, Model, Msg, OpenedFrom, Overlay, PageId,
         RunCommand,
@@ -149,7 +148,7 @@ fn back_from_a_plan_returns_to_the_filled_form_while_the_cluster_is_checked() {
     let mut model = switch(plan, &effects, Model::default());
     type_text(&mut model, "0");
     for line in crate::AGREES.lines() {
-        update(&mut model, Msg::Run(Box::new(parse_event(line).expect("an event"))));
+        update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
         assert_shows(&model, "Setting max-wals ▸ Value 70");
     }
 
@@ -179,7 +178,7 @@ fn back_from_the_plan_of_a_restore_lists_the_backups_again() {
 #[test]
 fn a_plan_that_has_started_does_not_lead_back_to_its_form() {
     let mut plan = plan_of_setting("max-wals\n7\n", 500);
-    emit(&mut plan, RunEvent::Went);
+    emit(&mut plan, Event::Went);
     assert!(plan.take_origin(Exit::Back).is_none());
 }
 
@@ -189,7 +188,10 @@ pub(crate) fn rejected(flag: &str, value: &str, message: &str) -> Model {
     let mut refusal = found(Key::REJECTED_SETTING, None, values);
     refusal.evidence.push(message.to_owned());
     emit(&mut plan, refusal);
-    let verdict = Record::new(1, RunEvent::Judged { ended: Ended::Refused });
+    let verdict = Record::new(
+        1,
+        Event::Judged { ended: Ended::Refused, continue_with: None, has_proved_data_equal: false },
+    );
     let effects = update(&mut plan, Msg::Run(Box::new(verdict)));
 
     let mut model = switch(plan, &effects, model_at(crate::AGREES, u64::MAX));
@@ -375,7 +377,7 @@ fn after_a_failed_write_the_answers_apply_to_the_newest_file() {
 fn a_member_that_was_deleted_from_the_file_is_counted_and_can_be_removed() {
     let mut model = model_at(HEALTHY, u64::MAX);
     model.capabilities.edit = true;
-    model.run.state.nodes.pop();
+    model.run.nodes.pop();
     let screen = ui_text(&model);
     for text in ["· 5 members ·", "two of its five members", "▸ Remove icc-etcd-5"] {
         assert!(screen.contains(text), "{text}\n{screen}");
@@ -397,10 +399,10 @@ fn the_plan_lists_a_member_that_stays_although_it_is_not_in_the_file() {
     let mut model = Model::default();
     for line in include_str!("../../fixtures/screens/rolled-back.ndjson").lines() {
         if model.page != PageId::Review {
-            update(&mut model, Msg::Run(Box::new(parse_event(line).expect("an event"))));
+            update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
         }
     }
-    model.run.state.nodes.pop();
+    model.run.nodes.pop();
     let screen = crate::draw(&model, 80, 40).backend().to_string();
     assert!(screen.contains("not in the file   icc-etcd-5  stays until"), "{screen}");
 
@@ -411,9 +413,11 @@ fn the_plan_lists_a_member_that_stays_although_it_is_not_in_the_file() {
         let title = "Remove old".to_owned();
         let change =
             PlannedChange { serial: 9, title, differences: Vec::new(), removes: None, removed_id };
-        let plan = Detail::Changes { remaining: vec![change], voters: vec![voter.clone()] };
-        let what = Observation::Changes { changes: Vec::new() };
-        emit(&mut model, Entry::new(RunEvent::Seen { what }, plan));
+        let (sentences, finished) = Default::default();
+        let changes = Observation::Changes { sentences, remaining: vec![change], finished };
+        for what in [Observation::Voters { voters: vec![voter.clone()] }, changes] {
+            emit(&mut model, Event::Seen { what });
+        }
         let screen = crate::draw(&model, 80, 40).backend().to_string();
         assert_eq!(screen.contains("stays until"), removed_id.is_none(), "{screen}");
     }
@@ -483,11 +487,16 @@ fn a_new_ca_and_the_move_to_tls_need_the_name_of_the_cluster() {
 fn refused_with(id: &str) -> Model {
     let mut model = model_at(FOREIGN_DATA, u64::MAX);
     (model.capabilities.rerun, model.capabilities.renew) = (true, true);
-    let node = Some(model.run.nodes[0].plan.name.clone());
-    model.run.state.nodes[0].ruled_out = vec!["clock".to_owned()];
+    model.run.nodes[0].ruled_out = vec!["clock".to_owned()];
+
+    let nodes: Vec<_> = model.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
+    let node = Some(nodes[0].clone());
+    let mut diagnosis = Diagnosis::new(id, node.as_ref(), Vec::new(), Wording::Report);
+    if id == "takeover" {
+        diagnosis = diagnosis.with_fix(Fix::TakeOver { nodes });
+    }
     let first = model.run.findings[0].clone();
-    model.run.state.findings =
-        vec![Finding { id: id.to_owned(), node, severity: Severity::Stop, ..first }];
+    model.run.findings = vec![Finding { id: id.to_owned(), node, diagnosis, ..first }];
     model
 }
 
@@ -591,13 +600,9 @@ fn an_upgrade_does_not_propose_the_folder_of_the_old_release() {
 fn the_plan_to_add_a_member_does_not_warn_that_it_is_missing() {
     let (mut model, node) = (Model::default(), "icc-etcd-3".parse().expect("a name"));
     for record in crate::records(include_str!("../../fixtures/screens/repair.ndjson")) {
-        let is_ready = record.event == quorate::event::RunEvent::Ready;
+        let is_ready = record.event == quorate::logic::record::Event::Ready;
         if is_ready {
-            model
-                .run
-                .state
-                .findings
-                .push(warning(Key::NOT_A_MEMBER, Some(&node), values!()).finding());
+            model.run.findings.push(warning(Key::NOT_A_MEMBER, Some(&node), values!()).finding());
         }
         update(&mut model, Msg::Run(Box::new(record)));
         if is_ready {

@@ -3,9 +3,11 @@
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::MemberName,
-    event::{Remedy, RunEvent, Step},
-    logic::{record::Record, steps::Operation},
-    runtime::history::run_log_reader::parse_event,
+    logic::{
+        record::{Event, Record},
+        script::Step,
+        steps::{Operation, install::remedy::Remedy},
+    },
     ui::screen::{
         Effect, Exit, Job, JobError, Model, Msg, PageId, RunCommand, StepStatus,
         cluster::{
@@ -27,8 +29,8 @@ pub(crate) fn failure() -> Model {
     (model.capabilities.shell, model.capabilities.save, model.capabilities.rerun) =
         (true, true, true);
     for line in NO_PACKAGES.lines().filter(|line| !line.contains("\"is\":\"run_ended\"")) {
-        let mut record: Record = parse_event(line).expect("an event of a run");
-        if let RunEvent::Found { finding } = &mut record.event {
+        let mut record: Record = serde_json::from_str(line).expect("an event of a run");
+        if let Event::Found { finding } = &mut record.event {
             // Keep the catalog's evidence. The comparison with the other nodes is a separate event.
             finding.evidence.truncate(2);
         }
@@ -41,11 +43,11 @@ pub(crate) fn failure() -> Model {
         vec!["missing on icc-etcd-4, but on the other 4: /etc/apt/apt.conf.d/95proxy (2f3a91bc)"];
     let ruled_out = vec!["apt's lock", "name resolution", "disk", "package name", "clock"];
     for event in [
-        RunEvent::Offered {
+        Event::Offered {
             node: node.clone(),
             remedy: Remedy::Packages { from: from.clone(), bytes: 13_082_616 },
         },
-        RunEvent::Offered {
+        Event::Offered {
             node: node.clone(),
             remedy: Remedy::File {
                 from,
@@ -54,12 +56,16 @@ pub(crate) fn failure() -> Model {
                 lines: vec![PROXY.to_owned()],
             },
         },
-        RunEvent::Compared {
+        Event::Compared {
             node,
             unlike: unlike.into_iter().map(str::to_owned).collect(),
             ruled_out: ruled_out.into_iter().map(str::to_owned).collect(),
         },
-        RunEvent::Judged { ended: quorate::event::Ended::Incomplete },
+        Event::Judged {
+            ended: quorate::logic::record::Ended::Incomplete,
+            continue_with: None,
+            has_proved_data_equal: false,
+        },
     ] {
         update(&mut model, Msg::Run(Box::new(Record::new(ms, event))));
     }
@@ -83,7 +89,7 @@ fn the_ways_out_always_have_their_rows() {
     let mut model = failure();
     model.capabilities.archive = true;
     model.mode = quorate::ui::screen::RunMode::Practice;
-    for finding in &mut model.run.state.findings {
+    for finding in &mut model.run.findings {
         finding.cause = "One thing after another. ".repeat(8);
         finding.remedy = "Do this, then that. ".repeat(8);
     }
@@ -136,7 +142,7 @@ fn the_packages_of_a_sister_are_taken_and_the_run_goes_on() {
 
     // No remedy is offered during a retry, or after the run has ended.
     let node = "icc-etcd-4".parse().expect("a name");
-    let event = RunEvent::Retried { node, with: None };
+    let event = Event::Retried { node, with: None };
     let ms = model.run.ms;
     update(&mut model, Msg::Run(Box::new(Record::new(ms, event))));
     assert!(model.pages.cluster.dashboard.failure.remedies(&model).is_empty());
@@ -264,7 +270,9 @@ fn what_was_there_already_is_not_told_as_changed_by_this_run() {
         log.lines().find(|line| line.contains("step_ended") && line.contains("\"install\""));
     let record: Record = serde_json::from_str(after.expect("a step")).expect("an event");
     let model = crate::model_at(&log, record.ms);
-    assert!(model.run.went && model.run.nodes.iter().all(|n| n.is_past(Step::Certificates)));
+    assert!(
+        model.run.is_confirmed() && model.run.nodes.iter().all(|n| n.is_past(Step::Certificates))
+    );
     assert_eq!(problems::describe_changes(&model), "nothing so far.");
     // The same moment of a run that does it all for the first time.
     let model = crate::model_at(crate::HEALTHY, record.ms);
@@ -298,9 +306,8 @@ fn after_most_disks_are_lost_enter_leads_to_what_is_left() {
 fn a_reset_is_never_offered_as_the_undo_of_a_change() {
     let mut model = failure();
     assert!(crate::ui_text(&model).contains("Undo everything"), "a setup can be undone");
-    let what =
-        quorate::event::Observation::Changes { changes: vec!["Restart icc-etcd-4".to_owned()] };
-    model.run.apply(&Record::new(0, RunEvent::Seen { what }));
+    let changes = crate::run::operations::list_changes(&["Restart icc-etcd-4".to_owned()]);
+    model.run.apply(&Record::new(0, changes));
     assert!(!crate::ui_text(&model).contains("Undo everything"));
 }
 
@@ -308,7 +315,7 @@ fn a_reset_is_never_offered_as_the_undo_of_a_change() {
 fn after_a_rollback_only_the_step_that_failed_is_marked() {
     let mut model = Model::default();
     for line in crate::ROLLED_BACK.lines() {
-        update(&mut model, Msg::Run(Box::new(parse_event(line).expect("an event"))));
+        update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
     }
     let screen = ui_text(&model);
     assert!(screen.contains("was rolled back") && screen.contains("✗ Start"), "{screen}");
@@ -319,12 +326,7 @@ fn after_a_rollback_only_the_step_that_failed_is_marked() {
 fn long_evidence_is_wrapped() {
     let mut model = failure();
     let line = "listen tcp 198.18.30.35:2380: bind: cannot assign the requested address on eth0";
-    model
-        .run
-        .state
-        .findings
-        .iter_mut()
-        .for_each(|finding| finding.evidence = vec![line.to_owned()]);
+    model.run.findings.iter_mut().for_each(|finding| finding.evidence = vec![line.to_owned()]);
     let screen = crate::draw(&model, 80, 30).backend().to_string();
     assert!(crate::words(&screen).contains(line), "{screen}");
 }

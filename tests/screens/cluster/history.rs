@@ -3,15 +3,13 @@
 use std::convert::Infallible;
 
 use quorate::{
-    event::{Intent, RunEvent},
     logic::{
-        record::Record,
+        record::{Event, Intent, Record},
         run_view::{
             cluster::{ClusterHealth, MemberState},
             history::{MAX_MOMENTS, Transition},
         },
     },
-    runtime::history::run_log_reader::parse_event,
     ui::{
         export::frames::{RenderOptions, render_frames},
         screen::{Model, Overlay},
@@ -50,7 +48,7 @@ fn the_history_has_a_fixed_size() {
         let what =
             format!(r#"{{"kind":"member","node":"icc-etcd-1","up":{},"term":2}}"#, ms % 2 == 0);
         let line = format!(r#"{{"ms":{ms},"event":{{"is":"drill","what":{what}}}}}"#);
-        model.run.apply(&parse_event(&line).expect("a record"));
+        model.run.apply(&serde_json::from_str(&line).expect("a record"));
     }
     assert_eq!(model.run.history.moments().len(), MAX_MOMENTS);
 }
@@ -121,7 +119,7 @@ fn events(mut model: Model) -> Vec<String> {
 
 #[test]
 fn a_drill_and_a_repair_only_append_to_what_happened() {
-    let verdict = demo_records().find(|record| matches!(record.event, RunEvent::Judged { .. }));
+    let verdict = demo_records().find(|record| matches!(record.event, Event::Judged { .. }));
     let [setup, drill, repair] = [verdict.expect("a verdict").ms, REPAIR_MS - 1, u64::MAX]
         .map(|ms| events(replayed(DEMO, ms)));
 
@@ -137,7 +135,7 @@ fn a_live_run_with_its_own_clock_has_the_history_of_the_replay() {
     live.run.history = replayed(DEMO, REPAIR_MS - 1).cx.run.history;
     for mut record in demo_records().filter(|record| record.ms >= REPAIR_MS) {
         record.ms -= 28_000;
-        if let RunEvent::RunStarted(started) = &mut record.event {
+        if let Event::RunStarted(started) = &mut record.event {
             started.at = "2026-12-26T08:38:45Z".to_owned();
         }
         live.run.apply(&record);
@@ -151,7 +149,7 @@ fn only_a_reset_begins_a_new_history() {
         let mut run = model_at(DRILL, u64::MAX).cx.run;
         let mut started = run.started.clone().expect("a run");
         started.intent = intent;
-        run.apply(&Record::new(run.ms, RunEvent::RunStarted(started)));
+        run.apply(&Record::new(run.ms, Event::RunStarted(Box::new(started))));
         assert_eq!(run.history.moments().is_empty(), intent == Intent::Reset);
     }
 }

@@ -194,7 +194,7 @@ fn certificates_that_end_soon_are_renewed_with_enter() {
     let mut model = result();
     let started_at: jiff::Timestamp =
         model.run.started.as_ref().expect("a run").at.parse().expect("a time");
-    model.run.state.certificates_end = Some(started_at.as_second() + 10 * 86_400);
+    model.run.certificates_end = Some(started_at.as_second() + 10 * 86_400);
     assert!(
         !choices(&model, &model.live).contains(&ClusterAction::Fix(FixKind::Renew)),
         "the CA's key is elsewhere"
@@ -225,7 +225,7 @@ fn certificates_that_have_expired_everywhere_are_renewed_with_enter() {
         (true, true, true);
     let started_at: jiff::Timestamp =
         model.run.started.as_ref().expect("a run").at.parse().expect("a time");
-    model.run.state.certificates_end = Some(started_at.as_second() - 1);
+    model.run.certificates_end = Some(started_at.as_second() - 1);
     after(&mut model, 3);
     let mut status = status(&model, &[]);
     for member in &mut status.members {
@@ -278,9 +278,9 @@ fn a_difference_that_a_check_has_found_stays_although_all_members_are_up() {
 fn a_disk_is_marked_only_if_the_run_has_found_it_slow() {
     for (p99_us, is_marked) in [(128_000, false), (256_000, true)] {
         let mut model = result();
-        model.run.state.nodes[0].fsync = Some((p99_us, 5_000));
+        model.run.nodes[0].fsync = Some((p99_us, 5_000));
         let slow = found(Key::SLOW_DISK, None, values!(ms = 128, nodes = "icc-etcd-1"));
-        model.run.state.findings.extend(is_marked.then(|| slow.finding()));
+        model.run.findings.extend(is_marked.then(|| slow.finding()));
         let screen = draw(&model, 80, 24).backend().to_string();
         assert_eq!(screen.contains("slow, fine for practice"), is_marked, "{screen}");
         model.mode = RunMode::Live;

@@ -3,7 +3,7 @@
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::application::Application,
-    event::{RunEvent, Step},
+    logic::{record::Event, script::Step},
     ui::screen::{Model, Msg, Overlay, PageId, RunMode, update, wizard::answers::etcd::Purpose},
 };
 
@@ -82,8 +82,7 @@ fn a_long_notice_is_shown_whole() {
 #[test]
 fn promise_9_a_new_cluster_is_healthy_only_once_it_is_verified() {
     let mut model = Model::default();
-    for record in records(HEALTHY).filter(|record| !matches!(record.event, RunEvent::Output { .. }))
-    {
+    for record in records(HEALTHY).filter(|record| !matches!(record.event, Event::Output { .. })) {
         update(&mut model, Msg::Run(Box::new(record)));
         let screen = ui_text(&model);
         assert_eq!(screen.contains(" HEALTHY "), model.succeeded(), "{screen}");
@@ -93,7 +92,7 @@ fn promise_9_a_new_cluster_is_healthy_only_once_it_is_verified() {
 #[test]
 fn a_repair_keeps_the_cluster_in_view_during_its_preflight() {
     let starts =
-        records(EARLIER_DEMO).filter(|record| matches!(record.event, RunEvent::RunStarted(_)));
+        records(EARLIER_DEMO).filter(|record| matches!(record.event, Event::RunStarted(_)));
     let start = starts.last().expect("the repair");
     let (mut live, replay) = (Model::default(), replayed(EARLIER_DEMO, start.ms));
     live.run.earlier = replayed(EARLIER_DEMO, start.ms - 1).run.last_seen_cluster();
@@ -208,7 +207,7 @@ fn an_operator_of_patroni_sees_no_classroom_and_no_kubernetes() {
         model.mode = RunMode::Live;
         model.inputs_mut().used_for = Some(Application::Patroni);
         model.answers.etcd.set_purpose(Purpose::Application(Application::Patroni));
-        if let Some(started) = &mut model.run.state.started {
+        if let Some(started) = &mut model.run.started {
             started.cluster = "pg".parse().expect("a name");
         }
         for cell in everything(&mut model).split(['│', '\n']) {

@@ -15,7 +15,7 @@ use proptest::{
 use quorate::{
     app::user_files::completion::Completion,
     cluster::application::Application,
-    logic::connect::Client,
+    logic::{connect::Client, run_view::RunPhase},
     runtime::ssh::{connect::RootAccess, prompt::Reply},
     ui::screen::{
         Context, Effect, Exit, Job, JobError, JobResult, Model, Msg, PageId, RunCommand, RunMode,
@@ -326,14 +326,16 @@ fn repeated_enter_never_leaves_a_students_work_to_quorate() {
     for round in 0..ROUNDS {
         for mut model in [PageId::Guided, PageId::ByHand].into_iter().flat_map(page_states) {
             (model.mode, model.capabilities.shell) = (RunMode::Live, true);
-            model.run.course = Some(Box::new(
-                quorate::logic::training::course::Course::handout().syllabus.clone(),
-            ));
+            model.run.course =
+                Some(quorate::logic::training::course::Course::handout().syllabus.clone());
             model.run.student = Some("Ada".to_owned());
             // In the shell's menu, moving to an entry is the deliberate choice. So is any move
             // after quorate has done a required step, because it asks only once.
-            let has_answered =
-                model.run.nodes.iter().all(|node| node.is_past(quorate::event::Step::Certificates));
+            let has_answered = model
+                .run
+                .nodes
+                .iter()
+                .all(|node| node.is_past(quorate::logic::script::Step::Certificates));
             if round > 0 && model.page == PageId::Guided && !has_answered {
                 dice.wander(&mut model);
             }
@@ -360,7 +362,7 @@ fn a_password_on_a_question_without_fields_does_nothing() {
         PageId::Connect,
     ];
     for_every_state(|model, dice| {
-        let is_connecting = model.page == PageId::Run && !model.run.ready && !model.run.went;
+        let is_connecting = model.page == PageId::Run && model.run.phase == RunPhase::Preflight;
         if !(questions.contains(&model.page) || is_connecting) || model.typing() {
             return false;
         }

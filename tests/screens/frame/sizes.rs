@@ -5,7 +5,7 @@ use std::thread;
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use quorate::{
     cluster::Cluster,
-    event::RunEvent,
+    logic::record::Event,
     ui::screen::{
         Context, Effect, Model, Msg, Overlay, PageId, exit_summary, model::pages::Pages,
         run::pages::guided, update,
@@ -137,7 +137,7 @@ fn disposable() -> Model {
 
 /// A step being done by hand, with the focus on the shell or on the lesson.
 fn by_hand(in_shell: bool) -> Model {
-    let watched = crate::records(BY_HAND).find(|r| matches!(r.event, RunEvent::Watched { .. }));
+    let watched = crate::records(BY_HAND).find(|r| matches!(r.event, Event::Watched { .. }));
     let mut model = model_at(BY_HAND, watched.expect("a look").ms);
     (model.capabilities.shell, model.page) = (true, PageId::Guided);
     let watch = model.run.nodes.iter().find_map(|n| n.watch.as_ref());

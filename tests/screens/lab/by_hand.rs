@@ -3,10 +3,11 @@
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use quorate::{
     cluster::MemberName,
-    event::{By, Ended, Finding, RunEvent, Severity, Step, StepOutcome, TaskId, TaskPlan},
     logic::{
-        record::{Detail, Entry, Record, guidance::ManualMode},
+        findings::{Diagnosis, Finding, Severity, Wording},
+        record::{By, Ended, Event, Record, StepOutcome, guidance::ManualMode},
         run_view::by_hand::CommandsSeen,
+        script::{Step, TaskId, TaskPlan},
         training::course::Course,
     },
     ui::screen::{
@@ -26,11 +27,11 @@ fn before(next: Step) -> Model {
     let mut model = play(HEALTHY, &[], 500);
     (model.capabilities.shell, model.page) = (true, PageId::Guided);
     model.pages.run.guided.step = Some(next);
-    receive(&mut model, RunEvent::Went);
+    receive(&mut model, Event::Went);
     for step in Step::BOOTSTRAP.into_iter().skip(1).take_while(|step| *step < next) {
         for node in (1..=5).map(member) {
             let (outcome, by) = (StepOutcome::Done, By::Quorate);
-            receive(&mut model, RunEvent::StepEnded { node, step, outcome, took_ms: 1, by });
+            receive(&mut model, Event::StepEnded { node, step, outcome, took_ms: 1, by });
         }
     }
     model
@@ -61,8 +62,8 @@ fn a_step_in_the_persons_own_hands() {
     };
     let watch = |model: &mut Model, step, ticks: &[(&str, bool, &str)]| {
         let look = None;
-        tell(model, RunEvent::Watching { node: node.clone(), step, look });
-        tell(model, RunEvent::StepStarted { node: node.clone(), step });
+        tell(model, Event::Watching { node: node.clone(), step, look });
+        tell(model, Event::StepStarted { node: node.clone(), step });
         let plan = |(name, ..): &(&str, bool, &str)| TaskPlan {
             id: TaskId::new(step, name),
             title: format!("Install {}", name.replace("packages", "etcd-server, etcd-client")),
@@ -77,16 +78,22 @@ fn a_step_in_the_persons_own_hands() {
             ("ready", "systemctl start etcd"),
         ];
         let commands = commands.map(|(name, line)| (name.to_owned(), line.to_owned())).into();
-        let planned = RunEvent::Planned { node: node.clone(), step, tasks };
-        let entry = Entry::new(planned, Detail::Checklist { commands, mode: ManualMode::Assist });
-        update(model, Msg::Run(Box::new(Record::new(model.run.ms, entry))));
+        let planned = Event::Planned {
+            node: node.clone(),
+            step,
+            tasks,
+            commands,
+            mode: Some(ManualMode::Assist),
+            settings: None,
+        };
+        update(model, Msg::Run(Box::new(Record::new(model.run.ms, planned))));
         assert!(!ui_text(model).contains("│ ✗"), "nothing has been checked yet");
         for (name, holds, says) in ticks {
             let task = TaskId::new(step, name);
             let says = if *holds { Vec::new() } else { vec![(*says).to_owned()] };
-            tell(model, RunEvent::Probed { node: node.clone(), task, holds: *holds, says });
+            tell(model, Event::Probed { node: node.clone(), task, holds: *holds, says });
         }
-        tell(model, RunEvent::Watched { node: node.clone(), step, wrong: None });
+        tell(model, Event::Watched { node: node.clone(), step, wrong: None });
     };
     let found = |id: &str, says: &str, evidence: &str| Finding {
         id: id.to_owned(),
@@ -96,6 +103,8 @@ fn a_step_in_the_persons_own_hands() {
         cause: "Debian 12 split it into etcd-server and etcd-client.".to_owned(),
         evidence: vec![evidence.to_owned()],
         remedy: "Install etcd-server and etcd-client.".to_owned(),
+        local_headline: Some(says.replacen(&format!(" on {node}"), "", 1)),
+        diagnosis: Diagnosis::new(id, Some(&node), Vec::new(), Wording::LogLine),
     };
     let mut model = at(Step::Install);
     watch(
@@ -153,7 +162,7 @@ fn a_step_in_the_persons_own_hands() {
         ],
     );
     let wrong = Some(vec![found("start-waits", "etcd is starting.", "starts since 14 s")]);
-    tell(&mut model, RunEvent::Watched { node: node.clone(), step: Step::Start, wrong });
+    tell(&mut model, Event::Watched { node: node.clone(), step: Step::Start, wrong });
     hand_snapshot("by-hand-start", &mut model);
     for width in (0..=130).step_by(5) {
         for height in 0..=45 {
@@ -199,13 +208,17 @@ fn configuring(output: &str, hides_commands: bool) -> Model {
     let commands = [("settings".to_owned(), "mv etcd.default /etc/default/etcd".to_owned())].into();
     let says: Vec<_> = output.lines().map(str::to_owned).collect();
     for entry in [
-        RunEvent::Watching { node: node.clone(), step, look: None }.into(),
-        Entry::new(
-            RunEvent::Planned { node: node.clone(), step, tasks },
-            Detail::Checklist { commands, mode: ManualMode::Assist },
-        ),
-        RunEvent::Probed { node: node.clone(), task, holds: false, says }.into(),
-        RunEvent::Watched { node, step, wrong: None }.into(),
+        Event::Watching { node: node.clone(), step, look: None }.into(),
+        Event::Planned {
+            node: node.clone(),
+            step,
+            tasks,
+            commands,
+            mode: Some(ManualMode::Assist),
+            settings: None,
+        },
+        Event::Probed { node: node.clone(), task, holds: false, says }.into(),
+        Event::Watched { node, step, wrong: None }.into(),
     ] {
         receive(&mut model, entry);
     }
@@ -213,7 +226,7 @@ fn configuring(output: &str, hides_commands: bool) -> Model {
     model
 }
 
-fn receive(model: &mut Model, entry: impl Into<Entry>) -> Vec<Effect> {
+fn receive(model: &mut Model, entry: impl Into<Event>) -> Vec<Effect> {
     update(model, Msg::Run(Box::new(Record::new(model.run.ms, entry))))
 }
 
@@ -327,8 +340,11 @@ fn quitting_from_a_step_by_hand_stops_the_run_and_closes_the_screen() {
     assert!(ui_text(&model).contains("▸ Open a new shell"));
     let effects = update(&mut model, Msg::Key(KeyCode::Char('q').into()));
     assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::Stop { at_once: false })]));
-    receive(&mut model, RunEvent::StopAsked { at_once: false });
-    let effects = receive(&mut model, RunEvent::Judged { ended: Ended::Stopped });
+    receive(&mut model, Event::StopAsked { at_once: false, finishes_first: false });
+    let effects = receive(
+        &mut model,
+        Event::Judged { ended: Ended::Stopped, continue_with: None, has_proved_data_equal: false },
+    );
     assert!(matches!(effects.as_slice(), [Effect::CloseShells, Effect::Exit(Exit::Quit), ..]));
 }
 
@@ -350,12 +366,22 @@ fn a_course_can_hide_the_commands_and_then_no_other_key_shows_them() {
             let change = "systemctl unmask etcd\n".to_owned();
             let tasks = vec![TaskPlan { id, title, holds, change, undo: None }];
             let node = model.run.nodes[model.node].plan.name.clone();
-            receive(&mut model, RunEvent::Planned { node, step: Step::Install, tasks });
+            receive(
+                &mut model,
+                Event::Planned {
+                    node,
+                    step: Step::Install,
+                    tasks,
+                    commands: Default::default(),
+                    mode: None,
+                    settings: None,
+                },
+            );
             press(&mut model, KeyCode::F(2));
             model.inputs_mut().course = course;
             model.page = page;
             model.pages.run.guided.step = Some(Step::Install);
-            model.run.state.nodes[0].ended.retain(|(step, ..)| *step < Step::Install);
+            model.run.nodes[0].ended.retain(|(step, ..)| *step < Step::Install);
             keys.chars().for_each(|key| press(&mut model, KeyCode::Char(key)));
             let screen = draw(&model, 80, 60).backend().to_string();
             assert_eq!(screen.contains("systemctl unmask etcd"), is_shown, "{keys}\n{screen}");

@@ -4,8 +4,10 @@
 use crossterm::event::KeyCode;
 use quorate::{
     app::report_file::SavedReport,
-    event::{Ended, RunEvent, Step, drill::Drilled},
-    logic::record::Record,
+    logic::{
+        record::{Ended, Event, Record, drill::Drilled},
+        script::Step,
+    },
     ui::screen::{
         DrillStep, Effect, Exit, Job, JobError, Model, Msg, PageId, ReplaySource, RunCommand,
         RunMode,
@@ -50,7 +52,7 @@ pub(crate) fn drill(ms: u64) -> Model {
 }
 
 fn emit(model: &mut Model, what: Drilled) {
-    let (ms, event) = (model.run.ms + 10, RunEvent::Drill { what });
+    let (ms, event) = (model.run.ms + 10, Event::Drill { what });
     update(model, Msg::Run(Box::new(Record::new(ms, event))));
 }
 
@@ -208,7 +210,8 @@ fn a_stop_that_fails_is_told() {
         draw(&model, size.0, size.1);
     }
     // The run ends during the drill.
-    let ended = RunEvent::RunEnded { ended: Ended::Well };
+    let ended =
+        Event::RunEnded { ended: Ended::Well, continue_with: None, has_proved_data_equal: false };
     update(&mut model, Msg::Run(Box::new(Record::new(20_000, ended))));
     update(&mut model, Msg::EngineExited);
     draw(&model, 80, 24);
@@ -227,7 +230,7 @@ fn the_run_once_more_and_back() {
         update(&mut model, Msg::ReplayLoaded(Ok(Box::new(opened()))));
         assert!(matches!(model.mode, RunMode::Replay(_)) && model.parent.is_some());
         update(&mut model, Msg::Resized(100, 30));
-        let marked = RunEvent::Marked { text: "x".to_owned() };
+        let marked = Event::Marked { text: "x".to_owned() };
         update(&mut model, Msg::Run(Box::new(Record::new(9_999, marked))));
         assert!(model.run.ms < 9_999);
         let effects = update(&mut model, Msg::Key(code.into()));

@@ -7,9 +7,8 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use crossterm::event::KeyCode::{self, Char, Down, Enter, Esc, F};
 use quorate::{
-    event::{Ended, Hint},
     logic::{
-        record::Record,
+        record::{Ended, Hint, Record},
         training::{course::Course, exercise::Exercise},
     },
     runtime::{

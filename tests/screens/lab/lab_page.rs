@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
 use quorate::{
-    event::{By, RunEvent, Step, StepOutcome, TaskId, TaskPlan},
     logic::{
-        record::{Detail, Entry, Record, guidance::ManualMode},
+        record::{By, Event, Record, StepOutcome, guidance::ManualMode},
+        script::{Step, TaskId, TaskPlan},
         training::course::Course,
     },
     ui::{
@@ -34,7 +34,7 @@ fn send(model: &mut Model, message: Msg) -> Vec<Effect> {
     effects
 }
 
-fn receive(model: &mut Model, entry: impl Into<Entry>) {
+fn receive(model: &mut Model, entry: impl Into<Event>) {
     send(model, Msg::Run(Box::new(Record::new(model.run.ms, entry))));
 }
 
@@ -115,21 +115,31 @@ fn check(model: &mut Model, number: usize, step: Step, passed: usize) {
     };
     let node = || member(number);
 
-    receive(model, RunEvent::Watching { node: node(), step, look: None });
+    receive(model, Event::Watching { node: node(), step, look: None });
     if model.run.nodes[number - 1].step != Some(step) {
-        receive(model, RunEvent::StepStarted { node: node(), step });
+        receive(model, Event::StepStarted { node: node(), step });
     }
-    let planned = RunEvent::Planned { node: node(), step, tasks: ids.clone().map(plan).collect() };
+    let tasks = ids.clone().map(plan).collect();
     let commands =
         commands.iter().map(|&(name, line)| (name.to_owned(), line.to_owned())).collect();
-    receive(model, Entry::new(planned, Detail::Checklist { commands, mode: ManualMode::Assist }));
+    receive(
+        model,
+        Event::Planned {
+            node: node(),
+            step,
+            tasks,
+            commands,
+            mode: Some(ManualMode::Assist),
+            settings: None,
+        },
+    );
     for (index, task) in ids.enumerate() {
         receive(
             model,
-            RunEvent::Probed { node: node(), task, holds: index < passed, says: Vec::new() },
+            Event::Probed { node: node(), task, holds: index < passed, says: Vec::new() },
         );
     }
-    receive(model, RunEvent::Watched { node: node(), step, wrong: None });
+    receive(model, Event::Watched { node: node(), step, wrong: None });
 }
 
 /// The student finishes the first `count` steps on a node.
@@ -138,7 +148,7 @@ fn finish(model: &mut Model, number: usize, count: usize) {
         let (step, outcome) = (steps[0], StepOutcome::Done);
         receive(
             model,
-            RunEvent::StepEnded { node: member(number), step, outcome, took_ms: 1, by: By::Person },
+            Event::StepEnded { node: member(number), step, outcome, took_ms: 1, by: By::Person },
         );
         check(model, number, steps[1], 0);
     }
@@ -151,9 +161,10 @@ pub(crate) fn at_lesson() -> Model {
         .replace(r#""practice":true"#, r#""practice":false"#);
     let mut model = model_at(&log, 500);
     (model.mode, model.page, model.capabilities.shell) = (RunMode::Live, PageId::Guided, true);
-    model.run.course = Some(Box::new(Course::handout().syllabus.clone()));
+    model.run.course = Some(Course::handout().syllabus.clone());
     model.pages.run.guided.step = Some(Step::Certificates);
-    receive(&mut model, Entry::new(RunEvent::Went, Detail::Following));
+    receive(&mut model, Event::Went);
+    receive(&mut model, Event::Following);
     (1..=5).for_each(|number| check(&mut model, number, Step::Certificates, 0));
     model
 }
@@ -288,7 +299,7 @@ fn the_menu_hands_work_over_and_asks_before_it_skips_required_work() {
 fn on_practice_machines_only_a_student_with_a_name_is_asked() {
     for student in [None, Some("Ada".to_owned())] {
         let mut model = in_shell();
-        model.run.state.started.as_mut().expect("a run").practice = true;
+        model.run.started.as_mut().expect("a run").practice = true;
         model.run.student.clone_from(&student);
         choose_in_dialog(&mut model, TAKE_OVER, "Do the rest");
         assert_shows(&model, "Skip required work?", student.is_some());
@@ -301,9 +312,16 @@ fn a_student_who_has_skipped_a_required_step_is_not_asked_again() {
         let mut model = in_shell();
         for node in (6 - nodes_by_quorate..=5).map(member) {
             let step = Step::Certificates;
-            let planned = RunEvent::Planned { node: node.clone(), step, tasks: Vec::new() };
+            let planned = Event::Planned {
+                node: node.clone(),
+                step,
+                tasks: Vec::new(),
+                commands: Default::default(),
+                mode: None,
+                settings: None,
+            };
             receive(&mut model, planned);
-            receive(&mut model, RunEvent::StepStarted { node, step });
+            receive(&mut model, Event::StepStarted { node, step });
         }
         choose_in_dialog(&mut model, TAKE_OVER, "Do the rest");
         assert_shows(&model, "Skip required work?", asks);
@@ -322,7 +340,7 @@ fn the_grid_marks_a_mistake_and_another_node_names_it() {
 
     let task = TaskId::new(Step::Configure, "settings");
     let says = ["the token is wrong", "[mistake]"].map(str::to_owned).to_vec();
-    receive(&mut model, RunEvent::Probed { node: member(2), task, holds: false, says });
+    receive(&mut model, Event::Probed { node: member(2), task, holds: false, says });
     assert_shows(&model, "2 ✓✓✗·", true);
     assert_shows(&model, "Decide which", false);
     assert_shows(&model, "icc-etcd-2. Ctrl-Y 2 opens it.", true);
@@ -435,7 +453,7 @@ fn the_shell_of_verify_has_the_whole_width() {
         let (step, outcome) = (Step::Start, StepOutcome::Done);
         receive(
             &mut model,
-            RunEvent::StepEnded { node: member(number), step, outcome, took_ms: 1, by: By::Person },
+            Event::StepEnded { node: member(number), step, outcome, took_ms: 1, by: By::Person },
         );
     }
     assert_eq!(model.pages.lab.by_hand.shell.terminal.screen().size().1, 116);

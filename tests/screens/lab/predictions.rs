@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use crossterm::event::KeyCode;
 use quorate::{
-    event::{RunEvent, Step, drill::Drilled},
-    logic::record::Record,
-    runtime::history::run_log_reader::parse_event,
+    logic::{
+        record::{Event, Record, drill::Drilled},
+        script::Step,
+    },
     ui::{
         export::{
             frames::{RenderOptions, render_still},
@@ -37,14 +38,14 @@ impl Lab {
     fn new(log: &str, mode: RunMode) -> Self {
         let mut model = Model::from(Context { window: (80, 24), mode, ..Context::default() });
         model.capabilities.refresh = true;
-        let future = log.lines().rev().map(|line| parse_event(line).expect("a record"));
+        let future = log.lines().rev().map(|line| serde_json::from_str(line).expect("a record"));
         Self { model, future: future.collect(), log: Vec::new(), scripts: Vec::new() }
     }
 
     /// A guided setup, before its Certificates step.
     fn guided(mode: RunMode) -> Self {
         let mut lab = Self::new(HEALTHY, mode);
-        lab.play_until(|event| *event == RunEvent::Ready);
+        lab.play_until(|event| *event == Event::Ready);
         lab.model.page = PageId::Guided;
         lab.show(Step::Certificates);
         lab
@@ -62,7 +63,7 @@ impl Lab {
         for effect in update(&mut self.model, message) {
             let entries = match effect {
                 Effect::Send(RunCommand::Record(entries)) => entries,
-                Effect::Send(RunCommand::RecordView(view)) => vec![RunEvent::Looked(view).into()],
+                Effect::Send(RunCommand::RecordView(view)) => vec![Event::Looked(view).into()],
                 Effect::Job(Job::Lab(LabJob::Observe { script, .. })) => {
                     self.scripts.push(script.text);
                     continue;
@@ -79,7 +80,7 @@ impl Lab {
         self.send(Msg::Key(KeyCode::Char(key).into()));
     }
 
-    fn play_until(&mut self, is_last: impl Fn(&RunEvent) -> bool) {
+    fn play_until(&mut self, is_last: impl Fn(&Event) -> bool) {
         loop {
             let record = self.future.pop().expect("the event");
             let is_done = is_last(&record.event);
@@ -98,9 +99,7 @@ impl Lab {
     }
 
     fn end_step(&mut self, wanted: Step) {
-        self.play_until(
-            |event| matches!(event, RunEvent::StepEnded { step, .. } if *step == wanted),
-        );
+        self.play_until(|event| matches!(event, Event::StepEnded { step, .. } if *step == wanted));
     }
 
     fn answer_script(&mut self, output: Result<&str, &str>) {
@@ -145,7 +144,7 @@ fn the_node_decides_whether_a_prediction_is_right() {
 #[test]
 fn going_on_skips_a_question_and_it_is_too_late_then() {
     let mut lab = Lab::guided(RunMode::Practice);
-    lab.play_until(|event| matches!(event, RunEvent::TaskStarted { .. }));
+    lab.play_until(|event| matches!(event, Event::TaskStarted { .. }));
     lab.press('2');
     lab.assert_shows("2 does nothing here");
     lab.end_step(Step::Certificates);
@@ -168,7 +167,7 @@ fn the_first_answer_stays_even_if_the_machines_are_still_bare() {
     let mut next = Lab::new(HEALTHY, RunMode::Practice);
     next.model.lab.earlier = Arc::new(first.model.lab_work());
     next.model.sync();
-    next.play_until(|event| *event == RunEvent::Ready);
+    next.play_until(|event| *event == Event::Ready);
     next.model.page = PageId::Guided;
     next.show(Step::Certificates);
     next.press('2');
@@ -208,7 +207,7 @@ fn a_replay_has_the_question_and_the_answer() {
 /// A drill in which the student answers `1` to each question, up to the one with this text.
 fn drill_until(question: &str) -> Lab {
     let mut lab = Lab::new(DRILL, RunMode::Practice);
-    lab.play_until(|event| matches!(event, RunEvent::Judged { .. }));
+    lab.play_until(|event| matches!(event, Event::Judged { .. }));
     lab.model.page = PageId::Drill;
     for text in ["The leader stops.", "Two of five will be down.", "Three of five will be down."] {
         lab.play_until_shown(text);
@@ -216,7 +215,7 @@ fn drill_until(question: &str) -> Lab {
             break;
         }
         lab.press('1');
-        lab.play_until(|event| matches!(event, RunEvent::Drill { what: Drilled::Stopping { .. } }));
+        lab.play_until(|event| matches!(event, Event::Drill { what: Drilled::Stopping { .. } }));
     }
     lab
 }

@@ -5,7 +5,6 @@ use std::time::Duration;
 use crossterm::event::KeyCode;
 use quorate::{
     logic::record::Record,
-    runtime::history::run_log_reader::parse_event,
     ui::{
         export::frames::{RenderOptions, lacks_shells, render_frames, render_still},
         screen::{
@@ -39,7 +38,7 @@ fn log_of(mode: RunMode, keys: &[KeyCode]) -> Vec<Record> {
         ]
     });
     let messages = keys.map(|code| Msg::Key(code.into())).chain(output);
-    let log = HEALTHY.lines().map(|line| parse_event(line).expect("a record"));
+    let log = HEALTHY.lines().map(|line| serde_json::from_str::<Record>(line).expect("a record"));
     let mut log: Vec<_> = log.take_while(|record| record.ms <= 500).collect();
     for message in messages.chain([Msg::Tick(Duration::from_secs(9))]) {
         for effect in update(&mut model, message) {
@@ -48,7 +47,7 @@ fn log_of(mode: RunMode, keys: &[KeyCode]) -> Vec<Record> {
                     log.extend(entries.into_iter().map(|entry| Record::new(600, entry)));
                 }
                 Effect::Send(RunCommand::RecordView(view)) => {
-                    log.push(Record::new(600, quorate::event::RunEvent::Looked(view)));
+                    log.push(Record::new(600, quorate::logic::record::Event::Looked(view)));
                 }
                 _ => {}
             }

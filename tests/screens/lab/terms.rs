@@ -1,7 +1,7 @@
 //! A student meets no term before its explanation, even in a small window.
 
 use crossterm::event::KeyCode;
-use quorate::{event::Step, logic::training::course::Course};
+use quorate::logic::{script::Step, training::course::Course};
 
 use super::drill::third_stop_dialog;
 use crate::{HEALTHY, TO_CERTIFICATES, key, model_at, play, ui_text, words};

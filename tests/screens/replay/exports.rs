@@ -1,8 +1,7 @@
 //! An export has the frames that a replay shows.
 
 use quorate::{
-    event::Step,
-    logic::training::lesson::lesson,
+    logic::{script::Step, training::lesson::lesson},
     runtime::history::{chapters::spans, run_log_reader::RunLogReader},
     ui::{
         export::frames::{RenderOptions, render_picture},
@@ -14,8 +13,7 @@ use ratatui::buffer::Buffer;
 use super::playback::replayed;
 use crate::{HEALTHY, draw};
 
-const GUIDED: &str =
-    include_str!("../../fixtures/0.7/lab/state/runs/practice/20270103T055411Z.ndjson");
+const GUIDED: &str = include_str!("../../fixtures/screens/lab.ndjson");
 const BY_HAND: &str = include_str!("../../../assets/demo/run.ndjson");
 /// Everything between the title and the last two rows, which have the captions and the key hints.
 const PAGE_ROWS: std::ops::Range<u16> = 1..22;

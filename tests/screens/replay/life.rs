@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use crossterm::event::KeyCode::{self, Char, Enter, Esc, F, Right};
 use quorate::{
-    event::RunEvent,
-    logic::{record::Record, run_view::RunView},
+    logic::{
+        record::{Event, Record},
+        run_view::RunView,
+    },
     ui::{
         export::frames::{RenderOptions, render_still},
         screen::{
@@ -47,7 +49,7 @@ impl LiveRun {
     }
 
     fn apply(&mut self, record: Record) {
-        if let RunEvent::RunStarted(started) = &record.event {
+        if let Event::RunStarted(started) = &record.event {
             self.model.capabilities = Capabilities::for_intent(started.intent);
             let practice = started.practice;
             self.model.mode = if practice { RunMode::Practice } else { RunMode::Live };
@@ -62,9 +64,9 @@ impl LiveRun {
     fn send(&mut self, message: Msg, ms: u64) {
         for effect in update(&mut self.model, message) {
             let event = match effect {
-                Effect::Send(RunCommand::RecordView(looked)) => RunEvent::Looked(looked),
+                Effect::Send(RunCommand::RecordView(looked)) => Event::Looked(looked),
                 Effect::Send(RunCommand::RecordHint { node, task, hint }) => {
-                    RunEvent::Hinted { node, task, hint }
+                    Event::Hinted { node, task, hint }
                 }
                 _ => continue,
             };

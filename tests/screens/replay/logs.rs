@@ -4,7 +4,7 @@
 use std::{fs, path::Path};
 
 use quorate::{
-    event::table,
+    logic::run_view::table,
     runtime::history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
     ui::screen::{Model, open_replay, replay::State},
 };

@@ -3,8 +3,11 @@
 use crossterm::event::KeyCode;
 use proptest::prelude::*;
 use quorate::{
-    event::{Looked, RunEvent, Step},
-    logic::{record::Record, run_view::RunView},
+    logic::{
+        record::{Event, Looked, Record},
+        run_view::RunView,
+        script::Step,
+    },
     runtime::history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
     ui::screen::{
         Effect, Model, Msg, Overlay, PageId, follow_replay, open_replay,
@@ -16,8 +19,8 @@ use quorate::{
 
 use crate::{AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, key, shared::sweep, snapshot, ui_text};
 
-pub(crate) const BY_HAND: &str = include_str!("../../fixtures/logs/v1-by-hand.ndjson");
-const DRILL: &str = include_str!("../../fixtures/logs/v1-drill.ndjson");
+pub(crate) const BY_HAND: &str = include_str!("../../fixtures/screens/by-hand.ndjson");
+const DRILL: &str = include_str!("../../fixtures/screens/drill.ndjson");
 
 /// A replay of `log`, at `ms` milliseconds.
 pub(crate) fn replayed(log: &'static str, ms: u64) -> Model {
@@ -49,8 +52,9 @@ fn what_was_looked_at_by_hand_can_be_looked_at_again() {
     key(&mut model, v);
     assert_eq!(model.overlay, None, "nothing is done by hand on this page");
     let node = "icc-etcd-1".parse().expect("a name");
-    let looked = Looked { node, step: Step::Install, guided: true, by_hand: true };
-    model.run.apply(&Record::new(2819, RunEvent::Looked(looked)));
+    let looked =
+        Looked { node, step: Step::Install, guided: true, by_hand: true, leads_chapters: false };
+    model.run.apply(&Record::new(2819, Event::Looked(looked)));
     follow_replay(&mut model);
     key(&mut model, v);
     assert_eq!(model.overlay, Some(Overlay::Checks));

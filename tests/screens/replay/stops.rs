@@ -1,13 +1,8 @@
 //! The frames on which a talk waits: the last one of each chapter.
 
 use quorate::{
-    event::RunEvent,
-    logic::record::Record,
-    runtime::history::{
-        chapters::spans,
-        excerpt::Moments,
-        run_log_reader::{chapters, parse_event},
-    },
+    logic::record::{Event, Record},
+    runtime::history::{chapters::spans, excerpt::Moments, run_log_reader::chapters},
     ui::export::frames::{RenderOptions, render_still},
 };
 use ratatui::buffer::Cell;
@@ -15,8 +10,8 @@ use ratatui::buffer::Cell;
 /// A real setup, a drill and a repair, without the presenter's own chapters.
 fn unmarked_run() -> Vec<Record> {
     let lines = include_str!("../../../assets/demo/run.ndjson").lines();
-    let records = lines.map(|line| parse_event(line).expect("a record"));
-    records.filter(|record| !matches!(record.event, RunEvent::Marked { .. })).collect()
+    let records = lines.map(|line| serde_json::from_str::<Record>(line).expect("a record"));
+    records.filter(|record| !matches!(record.event, Event::Marked { .. })).collect()
 }
 
 fn stop_ms(records: &[Record], key: &str) -> u64 {
@@ -60,8 +55,8 @@ fn the_result_stops_on_the_member_table_before_a_drill_and_before_another_run() 
     let before_drill = unmarked_run();
 
     let mut before_run = unmarked_run();
-    let verdict = before_run.iter().position(|r| matches!(r.event, RunEvent::Judged { .. }));
-    let repair = before_run.iter().rposition(|r| matches!(r.event, RunEvent::RunStarted(_)));
+    let verdict = before_run.iter().position(|r| matches!(r.event, Event::Judged { .. }));
+    let repair = before_run.iter().rposition(|r| matches!(r.event, Event::RunStarted(_)));
     before_run.drain(verdict.expect("a verdict") + 1..repair.expect("a run"));
 
     for records in [before_drill, before_run] {

@@ -2,15 +2,14 @@
 
 use crossterm::event::KeyCode;
 use quorate::{
-    event::{Observation, RunEvent, Step},
     logic::{
         plan::ChangeKind,
         record::{
-            Detail, Entry, Record,
+            Event, Observation, Record,
             guidance::{Part, Pause, PausedChange},
         },
+        script::Step,
     },
-    runtime::history::run_log_reader::parse_event,
     ui::screen::{Effect, Model, Msg, Overlay, PageId, RunCommand, update},
 };
 
@@ -25,8 +24,7 @@ fn first(model: &Model) -> usize {
 fn pause(model: &mut Model, part: Option<Part>) -> Vec<Effect> {
     let change =
         PausedChange { serial: first(model), kind: ChangeKind::Remove, can_be_manual: true, part };
-    let entry =
-        Entry::new(RunEvent::Unknown, Detail::Paused { pause: Some(Pause::Change(change)) });
+    let entry = Event::Paused { pause: Some(Pause::Change(change)) };
     update(model, Msg::Run(Box::new(Record::new(model.run.ms, entry))))
 }
 
@@ -37,7 +35,7 @@ fn at_first_change() -> Model {
     model.capabilities.shell = true;
     let mut lines = REPAIR.lines();
     while model.page != PageId::Review {
-        let record = parse_event(lines.next().expect("a review")).expect("an event");
+        let record = serde_json::from_str(lines.next().expect("a review")).expect("an event");
         update(&mut model, Msg::Run(Box::new(record)));
     }
     pause(&mut model, None);
@@ -97,23 +95,21 @@ fn by_hand_opens_the_shell_on_the_node_that_the_engine_names() {
 #[test]
 fn an_upgrade_shows_the_running_versions_and_its_own_lesson() {
     let mut model = Model::default();
-    let mut lines = include_str!("../../fixtures/0.3/operator/upgrade.ndjson").lines();
+    let mut lines = include_str!("../../fixtures/screens/upgrade.ndjson").lines();
     while model.page != PageId::Review {
-        let mut record: Record = parse_event(lines.next().expect("a review")).expect("an event");
-        if let (
-            RunEvent::Seen { what: Observation::Node(_) },
-            Some(Detail::Leadership { version, .. }),
-        ) = (&record.event, record.detail.as_deref_mut())
+        let mut record: Record =
+            serde_json::from_str(lines.next().expect("a review")).expect("an event");
+        if let Event::Seen { what: Observation::Node(seen) } = &mut record.event
+            && let Some(member) = &mut seen.leadership
         {
-            *version = "3.4.23".parse().ok();
+            member.version = "3.4.23".parse().ok();
         }
         update(&mut model, Msg::Run(Box::new(record)));
     }
     let serial = model.run.changes.rows()[1].change.serial;
     let change =
         PausedChange { serial, kind: ChangeKind::Upgrade, can_be_manual: false, part: None };
-    let entry =
-        Entry::new(RunEvent::Unknown, Detail::Paused { pause: Some(Pause::Change(change)) });
+    let entry = Event::Paused { pause: Some(Pause::Change(change)) };
     let record = Record::new(model.run.ms, entry);
     update(&mut model, Msg::Run(Box::new(record)));
     model.overlay = Some(Overlay::Why);

@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use crossterm::event::KeyCode;
 use quorate::{
-    event::{Ended, Observation, RunEvent},
     logic::{
         findings::{FindingId, Fix, Key, found, values},
-        record::{Detail, Entry, Record},
+        record::{
+            Ended, Event, Observation, Record,
+            change::{Difference, PlannedChange, Subject},
+        },
         steps::{Consents, Operation, OperationKind, Request},
     },
-    runtime::history::run_log_reader::parse_event,
     ui::screen::{Effect, Exit, Model, Msg, OpenedFrom, RunCommand, RunMode, update},
 };
 
@@ -18,11 +19,25 @@ use crate::{
     AGREES, FOREIGN_DATA, NO_PACKAGES, ROLLED_BACK, draw, enter, key, model_at, ui_text, words,
 };
 
-const RESTORE: &str = include_str!("../../fixtures/0.3-dev/restore.ndjson");
+const RESTORE: &str = include_str!("../../fixtures/screens/restore.ndjson");
 
-pub(crate) fn emit(model: &mut Model, entry: impl Into<Entry>) {
+pub(crate) fn emit(model: &mut Model, entry: impl Into<Event>) {
     let record = Record::new(model.run.ms, entry);
     update(model, Msg::Run(Box::new(record)));
+}
+
+/// Lists changes that have only a title, and perhaps details after a colon.
+pub(crate) fn list_changes(sentences: &[String]) -> Event {
+    let change = |(serial, sentence): (usize, &String)| {
+        let (title, details) = sentence.split_once(": ").unwrap_or((sentence, ""));
+        let difference = Difference::new(Subject::Other, Some(details.to_owned()), None);
+        let differences = Vec::from_iter((!details.is_empty()).then_some(difference));
+        let removes = sentence.strip_prefix("Remove ").map(str::to_owned);
+        PlannedChange { serial, title: title.to_owned(), differences, removes, removed_id: None }
+    };
+    let remaining = sentences.iter().enumerate().map(change).collect();
+    let sentences = sentences.to_vec();
+    Event::Seen { what: Observation::Changes { sentences, remaining, finished: Vec::new() } }
 }
 
 /// The review of an existing cluster that matches its file.
@@ -31,9 +46,9 @@ fn empty_plan() -> Model {
     let voters = model.run.nodes.iter().map(|node| node.plan.name.clone());
     let voters = voters.map(|name| serde_json::json!({ "name": name, "status": "serving" }));
     let voters = serde_json::from_value(voters.collect()).expect("voters");
-    let event = RunEvent::Seen { what: Observation::Changes { changes: Vec::new() } };
-    emit(&mut model, Entry::new(event, Detail::Changes { remaining: Vec::new(), voters }));
-    emit(&mut model, RunEvent::Ready);
+    emit(&mut model, Event::Seen { what: Observation::Voters { voters } });
+    emit(&mut model, list_changes(&[]));
+    emit(&mut model, Event::Ready);
     model.capabilities.rerun = true;
     model
 }
@@ -52,15 +67,15 @@ fn an_empty_plan_does_not_hide_a_full_database_from_someone_who_opens_the_cluste
     for (alarms, opens_cluster_page) in [(vec![], false), (vec!["NOSPACE".to_owned()], true)] {
         let mut model = empty_plan();
         (model.mode, model.capabilities.back) = (RunMode::Live, Some(OpenedFrom::Welcome));
-        for record in AGREES.lines().filter_map(parse_event) {
-            if let RunEvent::Seen { what: Observation::Member(mut seen) } = record.event {
+        for record in AGREES.lines().filter_map(|line| serde_json::from_str::<Record>(line).ok()) {
+            if let Event::Seen { what: Observation::Member(mut seen) } = record.event {
                 for alarm in &alarms {
                     seen.add_error(alarm.clone());
                 }
-                emit(&mut model, RunEvent::Seen { what: Observation::Member(seen) });
+                emit(&mut model, Event::Seen { what: Observation::Member(seen) });
             }
         }
-        let effects = update(&mut model, Msg::Run(Box::new(Record::new(0, RunEvent::Ready))));
+        let effects = update(&mut model, Msg::Run(Box::new(Record::new(0, Event::Ready))));
         assert_eq!(
             effects.iter().any(|effect| matches!(effect, Effect::Exit(Exit::Check))),
             opens_cluster_page
@@ -74,8 +89,11 @@ fn an_empty_plan_has_nothing_to_do_and_never_suggests_a_reset() {
     let review = large_text(&model);
     assert!(review.contains("Nothing to do") && !review.contains("reset"), "{review}");
     assert!(enter(&mut model).iter().any(|effect| matches!(effect, Effect::Send(RunCommand::Go))));
-    emit(&mut model, RunEvent::Went);
-    emit(&mut model, RunEvent::Judged { ended: Ended::Stopped });
+    emit(&mut model, Event::Went);
+    emit(
+        &mut model,
+        Event::Judged { ended: Ended::Stopped, continue_with: None, has_proved_data_equal: false },
+    );
     let stopped = large_text(&model);
     assert!(stopped.contains("You stopped") && !stopped.contains("Undo"), "{stopped}");
 }
@@ -89,7 +107,7 @@ fn a_plan_is_headed_by_its_operation() {
         (OperationKind::Defragment, "defragmented, one at a time"),
     ] {
         let mut model = review_of(ROLLED_BACK);
-        model.run.operation = Some(kind);
+        model.run.operation = kind;
         let review = large_text(&model);
         assert!(review.contains(heading) && !review.contains("reset"), "{review}");
     }
@@ -111,8 +129,7 @@ fn a_finished_restore_names_its_revision_and_warns_no_longer() {
     let mut model = Model::default();
     for record in crate::records(RESTORE) {
         match &record.event {
-            RunEvent::Found { finding } if finding.id == FindingId::RestoreLosesWrites => {
-                model.run.operation = Some(OperationKind::Restore);
+            Event::Found { finding } if finding.id == FindingId::RestoreLosesWrites => {
                 emit(&mut model, found(Key::RESTORE_LOSES_WRITES, None, values!(revision = 5817)));
             }
             _ => drop(update(&mut model, Msg::Run(Box::new(record)))),
@@ -138,7 +155,7 @@ fn the_plan_and_the_result_of_a_restore_say_what_changes_for_clients() {
     assert_shown(&model);
 
     for line in RESTORE.lines().skip_while(|line| !line.contains(r#""is":"went""#)) {
-        update(&mut model, Msg::Run(Box::new(parse_event(line).expect("a record"))));
+        update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("a record"))));
     }
     assert!(large_text(&model).contains("Your cluster is up"));
     assert_shown(&model);
@@ -156,9 +173,16 @@ fn a_stopped_operation_is_continued_by_its_own_command() {
         ),
     ] {
         let mut model = empty_plan();
-        model.run.operation = Some(kind);
+        model.run.operation = kind;
         model.inputs_mut().request = Arc::new(operation.into());
-        emit(&mut model, RunEvent::Judged { ended: Ended::Stopped });
+        emit(
+            &mut model,
+            Event::Judged {
+                ended: Ended::Stopped,
+                continue_with: None,
+                has_proved_data_equal: false,
+            },
+        );
         let page = words(&ui_text(&model));
         assert!(page.contains(&format!("quorate {command}")), "{page}");
         assert!(!page.contains("quorate up"), "{page}");
@@ -173,7 +197,10 @@ fn going_on_without_a_machine_is_offered_but_never_first() {
     let values = values!(missing = 1, count = 1, all = 1, quorum = 1);
     let refusal = found(Key::MEMBERS_UNREAD, None, values);
     emit(&mut model, refusal.with_fix(Fix::RecoverWithout { gone: gone.clone() }));
-    emit(&mut model, RunEvent::Judged { ended: Ended::Refused });
+    emit(
+        &mut model,
+        Event::Judged { ended: Ended::Refused, continue_with: None, has_proved_data_equal: false },
+    );
     assert!(ui_text(&model).contains("  Continue without icc-etcd-3"), "{}", ui_text(&model));
     key(&mut model, KeyCode::Down);
     assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));

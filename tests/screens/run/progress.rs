@@ -1,8 +1,7 @@
 //! A change to an existing cluster shows its plan and the real quorum: live, replayed and exported.
 
 use quorate::{
-    event::RunEvent,
-    logic::record::Record,
+    logic::record::{Event, Record},
     ui::{
         export::{
             frames::{RenderOptions, render_still},
@@ -19,12 +18,12 @@ use crate::{
 /// icc-etcd-3 has lost its data, and a setting has changed: remove, add, promote, two restarts.
 pub(crate) const REPAIR: &str = include_str!("../../fixtures/screens/repair.ndjson");
 /// Written before the engine reported its progress.
-const OLD_REPAIR: &str = include_str!("../../fixtures/0.2-dev/repair.ndjson");
+const OLD_REPAIR: &str = include_str!("../../fixtures/screens/first-repair.ndjson");
 
 /// When `task` began on `node`.
 pub(crate) fn start_of(log: &str, node: &str, task: &str) -> u64 {
     let is_start = |record: &Record| {
-        matches!(&record.event, RunEvent::TaskStarted { node: n, task: t }
+        matches!(&record.event, Event::TaskStarted { node: n, task: t }
             if n.as_str() == node && t.to_string().starts_with(task))
     };
     records(log).find(is_start).expect("a task").ms
@@ -63,7 +62,7 @@ fn each_change_shows_its_number_its_node_and_the_voters_that_are_up() {
 fn a_serving_cluster_is_never_shown_without_its_quorum() {
     for log in [REPAIR, OLD_REPAIR] {
         let events = parse_once(log);
-        let went = events.iter().position(|record| record.event == RunEvent::Went).expect("go");
+        let went = events.iter().position(|record| record.event == Event::Went).expect("go");
         let mut times: Vec<_> = events[went..].iter().map(|record| record.ms).collect();
         times.dedup_by_key(|ms| *ms / 500);
         let models = times.into_iter().map(|ms| replayed(log, ms));
@@ -78,7 +77,7 @@ fn a_serving_cluster_is_never_shown_without_its_quorum() {
 
 #[test]
 fn nothing_is_claimed_before_the_plan_is_ready() {
-    let unplanned = REPAIR.lines().take_while(|line| !line.contains("\"kind\":\"quorum\""));
+    let unplanned = REPAIR.lines().take_while(|line| !line.contains("\"kind\":\"voters\""));
     let screen = ui_text(&model_at(&unplanned.collect::<Vec<_>>().join("\n"), u64::MAX));
     for text in ["▸ Preflight", " CHECKING ", "Checking every machine."] {
         assert!(screen.contains(text), "{text}\n{screen}");
@@ -123,7 +122,7 @@ fn the_transcript_has_the_plan_and_the_members_step() {
 
 #[test]
 fn an_upload_shows_its_bytes() {
-    let upload = r#""doing":"unpacks etcd-server"},"detail":{"is":"upload","sent":12000000,"bytes":25000000}"#;
+    let upload = r#""doing":"unpacks etcd-server","upload":{"sent":12000000,"bytes":25000000}}"#;
     let log = HEALTHY.replace(r#""doing":"unpacks etcd-server"}"#, upload);
     assert!(
         ui_text(&model_at(&log, 3000)).contains("12 MB of 25 MB"),
@@ -140,10 +139,9 @@ fn lesson(log: &str) -> String {
 
 #[test]
 fn the_install_lesson_follows_the_method() {
-    let release = r#"},"detail":{"is":"operation","kind":"apply","installs_release":true}}"#;
-    let (start, rest) = HEALTHY.split_once("}}\n").expect("a first line");
+    let release = HEALTHY.replacen(r#""operation""#, r#""installs_release":true,"operation""#, 1);
 
-    let (package, release) = (lesson(HEALTHY), lesson(&format!("{start}{release}\n{rest}")));
+    let (package, release) = (lesson(HEALTHY), lesson(&release));
     assert!(package.contains("systemctl mask etcd") && !package.contains("sha256sum"), "{package}");
     assert!(release.contains("sha256sum") && !release.contains("same package"), "{release}");
 }

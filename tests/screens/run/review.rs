@@ -2,18 +2,23 @@
 
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
+use super::operations::{emit, list_changes};
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::{Cluster, Etcd, Release, kubeadm},
-    event::{Observation, RunEvent, Step, StepOutcome},
     logic::{
         findings::{Key, found, values},
-        record::{Detail, Entry, Record, release_note::ReleaseNote},
+        record::{
+            Event, Observation, Record, StepOutcome,
+            change::{Voter, VoterStatus},
+            release_note::ReleaseNote,
+        },
         render::plan_text::{Basis, PlanText},
+        run_view::node::NodeState,
+        script::Step,
         steps::{NodeFiles, Operation},
         survey::Facts,
     },
-    runtime::history::run_log_reader::parse_event,
     ui::screen::{
         Effect, Exit, Job, JobError, Model, Msg, OpenedFrom, PageId, RunCommand, RunMode,
         exit_summary,
@@ -41,7 +46,7 @@ fn cluster() -> Cluster {
 }
 
 /// The plan for fresh machines, with `edit` applied to the third machine's facts.
-fn numbered(edit: impl Fn(&mut Facts)) -> RunEvent {
+fn numbered(edit: impl Fn(&mut Facts)) -> Event {
     let cluster = cluster();
     let (mut materials, mut facts) = (BTreeMap::new(), BTreeMap::new());
     for (nth, member) in cluster.members.iter().enumerate() {
@@ -56,13 +61,13 @@ fn numbered(edit: impl Fn(&mut Facts)) -> RunEvent {
         facts.insert(member.name.clone(), found.into());
     }
     let plan = PlanText::new(&cluster, &materials, &facts, Basis::Surveyed);
-    RunEvent::Numbered { plan: plan.number(), text: plan.ticket(), files: plan.files().to_vec() }
+    Event::Numbered { plan: plan.number(), text: plan.ticket(), files: plan.files().to_vec() }
 }
 
 /// The Review page of a run whose plan can be saved.
-fn review(log: &str, mut numbered: RunEvent) -> Model {
+fn review(log: &str, mut numbered: Event) -> Model {
     // The real number changes with every script.
-    if let RunEvent::Numbered { plan, text, .. } = &mut numbered {
+    if let Event::Numbered { plan, text, .. } = &mut numbered {
         *text = text.replace(&*plan, "7f3a-19c2");
         "7f3a-19c2".clone_into(plan);
     }
@@ -71,10 +76,10 @@ fn review(log: &str, mut numbered: RunEvent) -> Model {
     model.capabilities.save = true;
     let mut numbered = Some(numbered);
     for record in crate::records(log).skip(1) {
-        if record.event == RunEvent::Went {
+        if record.event == Event::Went {
             break;
         }
-        let (ms, ready) = (record.ms, record.event == RunEvent::Ready);
+        let (ms, ready) = (record.ms, record.event == Event::Ready);
         if let Some(event) = numbered.take_if(|_| ready) {
             update(&mut model, Msg::Run(Box::new(Record::new(ms, event))));
         }
@@ -92,7 +97,7 @@ fn review(log: &str, mut numbered: RunEvent) -> Model {
 fn a_note_on_the_release_is_no_warning() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
     let notes = vec![ReleaseNote::Unsupported(Release::Bookworm.etcd())];
-    let entry = Entry::new(numbered(|_| ()), Detail::ReleaseNotes { notes });
+    let entry = Event::ReleaseNotes { notes };
     let record = Record::new(model.run.ms, entry);
     update(&mut model, Msg::Run(Box::new(record)));
 
@@ -105,10 +110,10 @@ fn a_note_on_the_release_is_no_warning() {
 fn what_is_reviewed() {
     let mut ticket = review(NO_PACKAGES, numbered(|_| ()));
     ticket.inputs_mut().signer = Some("Example Corp CA 7".to_owned());
-    ticket.run.state.certificates_end = Some(1_829_088_000);
+    ticket.run.certificates_end = Some(1_829_088_000);
     for (node, average_us) in [("icc-etcd-2", 800), ("icc-etcd-4", 2300), ("icc-etcd-5", 900)] {
         let node = node.parse().expect("a name");
-        let event = RunEvent::Seen { what: Observation::Flush { node, average_us } };
+        let event = Event::Seen { what: Observation::Flush { node, average_us } };
         let ms = ticket.run.ms;
         update(&mut ticket, Msg::Run(Box::new(Record::new(ms, event))));
     }
@@ -169,7 +174,7 @@ fn saved_for_the_ticket() {
 #[test]
 fn the_number_is_that_of_the_machines_too() {
     let number = |edit: fn(&mut Facts)| match numbered(edit) {
-        RunEvent::Numbered { plan, .. } => plan,
+        Event::Numbered { plan, .. } => plan,
         _ => String::new(),
     };
     let reviewed = number(|_| ());
@@ -221,9 +226,10 @@ fn what_changes_in_an_existing_cluster_comes_first() {
         .into_iter()
         .chain((5..8).flat_map(joins))
         .collect();
-    let seen = RunEvent::Seen { what: Observation::Changes { changes } };
-    let ms = model.run.ms;
-    update(&mut model, Msg::Run(Box::new(Record::new(ms, seen))));
+    let down = |node: &NodeState| Voter { name: node.plan.name.clone(), status: VoterStatus::Down };
+    let voters = model.run.nodes.iter().map(down).collect();
+    emit(&mut model, Event::Seen { what: Observation::Voters { voters } });
+    emit(&mut model, list_changes(&changes));
     snapshot("review-changes", model);
 }
 
@@ -231,7 +237,7 @@ fn what_changes_in_an_existing_cluster_comes_first() {
 fn a_change_that_is_longer_than_the_panel_shows_its_beginning() {
     let mut model = review(HEALTHY, numbered(|_| ()));
     let long = |n| format!("Start icc-etcd-{n}: {}", "another setting, ".repeat(200));
-    let seen = RunEvent::Seen { what: Observation::Changes { changes: vec![long(1), long(2)] } };
+    let seen = list_changes(&[long(1), long(2)]);
     let ms = model.run.ms;
     update(&mut model, Msg::Run(Box::new(Record::new(ms, seen))));
     crate::assert_shows(&model, "1. Start icc-etcd-1");
@@ -245,7 +251,7 @@ fn cleaning_a_full_disk_is_in_the_review() {
     let finding =
         found(Key::APT_CACHE_FULL, Some(&node), values!(space = "no space", cache_mb = 900));
     let ms = model.run.ms;
-    let event = RunEvent::Found { finding: finding.finding() };
+    let event = Event::from(finding);
     update(&mut model, Msg::Run(Box::new(Record::new(ms, event))));
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("cleans apt's cache: the disk of icc-etcd-3 is full"), "{screen}");
@@ -280,8 +286,8 @@ fn a_plan_that_does_more_than_the_file_says_cannot_be_saved() {
 fn the_costs_of_a_change_are_in_the_review_in_full() {
     let mut model = review(HEALTHY, numbered(|_| ()));
     let changes = vec!["Restart icc-etcd-1".to_owned(); 9];
-    let cost = |key| RunEvent::Found { finding: found(key, None, values!()).finding() };
-    let listed = RunEvent::Seen { what: Observation::Changes { changes } };
+    let cost = |key| Event::from(found(key, None, values!()));
+    let listed = list_changes(&changes);
     for event in [listed, cost(Key::WRITES_PAUSE), cost(Key::CLIENTS_NEED_NEW_CA)] {
         let ms = model.run.ms;
         update(&mut model, Msg::Run(Box::new(Record::new(ms, event))));
@@ -296,10 +302,11 @@ fn a_failed_login_is_shown_as_failed_and_offers_the_replacement() {
     let mut model = Model::default();
     model.capabilities.rerun = true;
     let node: quorate::cluster::MemberName = "icc-etcd-2".parse().expect("a name");
-    let mut lines = include_str!("../../fixtures/0.3/operator/upgrade.ndjson").lines();
+    let mut lines = include_str!("../../fixtures/screens/upgrade.ndjson").lines();
     while model.page != PageId::Review {
-        let mut record: Record = parse_event(lines.next().expect("a review")).expect("an event");
-        if let RunEvent::StepEnded { node: ended_on, outcome, .. } = &mut record.event
+        let mut record: Record =
+            serde_json::from_str(lines.next().expect("a review")).expect("an event");
+        if let Event::StepEnded { node: ended_on, outcome, .. } = &mut record.event
             && *ended_on == node
         {
             *outcome = StepOutcome::Failed;
@@ -332,7 +339,7 @@ fn the_wizards_first_setup_is_one_list() {
 
 #[test]
 fn promise_3_guided_mode_asks_before_it_changes_real_machines() {
-    let upgrade = include_str!("../../fixtures/0.3/operator/upgrade.ndjson");
+    let upgrade = include_str!("../../fixtures/screens/upgrade.ndjson");
     for log in [NO_PACKAGES, upgrade] {
         let mut model =
             review(&log.replace("\"practice\":true", "\"practice\":false"), numbered(|_| ()));
@@ -352,8 +359,8 @@ fn promise_3_guided_mode_asks_before_it_changes_real_machines() {
 fn promise_3_an_unfinished_lab_skips_the_review_only_on_practice_machines() {
     let mut earlier = crate::model_at(HEALTHY, 500);
     let node = "icc-etcd-1".parse().expect("a name");
-    let opened = Detail::ChecklistOpened { node, step: Step::Install, hides_commands: false };
-    earlier.run.apply(&Record::new(500, Entry::new(RunEvent::Unknown, opened)));
+    let opened = Event::ChecklistOpened { node, step: Step::Install, hides_commands: false };
+    earlier.run.apply(&Record::new(500, opened));
 
     let begun = HEALTHY.replace("\"there\":[]", "\"there\":[\"certificates\"]");
     for (mode, page) in [(RunMode::Practice, PageId::Guided), (RunMode::Live, PageId::Review)] {
@@ -363,7 +370,7 @@ fn promise_3_an_unfinished_lab_skips_the_review_only_on_practice_machines() {
         model.run.course = Some(model.inputs.course.syllabus.clone().into());
         model.lab.earlier = Arc::new(earlier.lab_work());
         model.sync();
-        update(&mut model, Msg::Run(Box::new(Record::new(500, RunEvent::Ready))));
+        update(&mut model, Msg::Run(Box::new(Record::new(500, Event::Ready))));
         assert_eq!(model.page, page);
     }
 }
@@ -379,7 +386,7 @@ fn a_student_who_returns_sees_their_work_and_is_asked_before_the_rest_is_skipped
         .steps
         .insert(("icc-etcd-1".parse().expect("a name"), Step::Certificates));
     model.sync();
-    update(&mut model, Msg::Run(Box::new(Record::new(500, RunEvent::Ready))));
+    update(&mut model, Msg::Run(Box::new(Record::new(500, Event::Ready))));
 
     let screen = ui_text(&model);
     assert!(

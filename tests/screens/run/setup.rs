@@ -3,7 +3,6 @@
 use crossterm::event::KeyCode;
 use quorate::{
     logic::record::Record,
-    runtime::history::run_log_reader::parse_event,
     ui::screen::{Model, Msg, Overlay, PageId, kit::keymap::Command, update},
 };
 use ratatui::style::{Color, Modifier};
@@ -16,8 +15,7 @@ use crate::{
 };
 
 /// A real setup with Debian's package, logged before a task had its command.
-const OLD_SETUP: &str =
-    include_str!("../../fixtures/0.4/state/runs/practice/20261230T004608Z.ndjson");
+const OLD_SETUP: &str = include_str!("../../fixtures/screens/three-members.ndjson");
 const DESIGNED_SIZE: (u16, u16) = (120, 36);
 const COMMAND: &str = "apt-get install etcd-server etcd-client";
 const SCRIPT: &str = "install || { patiently apt-get update -q && install; }";
@@ -53,11 +51,12 @@ struct Node<'a> {
 impl Node<'_> {
     fn send(&mut self, mut event: Value) {
         event["node"] = format!("icc-etcd-{}", self.number).into();
-        let detail = (event["is"] == "planned")
-            .then(|| json!({"is": "tasks", "commands": {"packages": COMMAND}, "settings": 17}));
+        if event["is"] == "planned" {
+            (event["commands"], event["settings"]) = (json!({"packages": COMMAND}), 17.into());
+        }
         let ms = self.model.run.ms.max(9000) + 1;
-        let line = json!({"ms": ms, "event": event, "detail": detail}).to_string();
-        update(self.model, Msg::Run(Box::new(parse_event(&line).expect("a record"))));
+        let line = json!({"ms": ms, "event": event}).to_string();
+        update(self.model, Msg::Run(serde_json::from_str(&line).expect("a record")));
     }
 
     /// Finishes `done` tasks, and starts the next one.
@@ -228,7 +227,7 @@ fn an_older_log_shows_its_commands_and_nothing_red_or_yellow() {
     let mut model = Model::default();
     let mut shown = String::new();
     for line in OLD_SETUP.lines() {
-        let record: Record = parse_event(line).expect("a record");
+        let record: Record = serde_json::from_str(line).expect("a record");
         update(&mut model, Msg::Run(Box::new(record)));
         if model.page == PageId::Run && !line.contains(r#""is":"probed""#) {
             let frame = frame(&mut model, DESIGNED_SIZE);

@@ -2,7 +2,7 @@
 
 use crossterm::event::KeyCode;
 use quorate::{
-    event::Finding,
+    logic::findings::{Diagnosis, Finding, Wording},
     ui::screen::{Model, RunMode},
 };
 
@@ -18,8 +18,14 @@ fn warning(number: usize) -> String {
 fn pages(count: usize) -> [Model; 2] {
     [model_at(NO_PACKAGES, 500), model_at(HEALTHY, u64::MAX)].map(|mut model| {
         model.mode = RunMode::Live;
-        let finding = |n| Finding::stop("slow-disk", None, warning(n), "", "Use an SSD.").look();
-        model.run.state.findings = (1..=count).map(finding).collect();
+        let slow_disk = Diagnosis::new("slow-disk", None, Vec::new(), Wording::LogLine).finding();
+        let finding = |n| Finding {
+            says: warning(n),
+            cause: String::new(),
+            remedy: "Use an SSD.".to_owned(),
+            ..slow_disk.clone()
+        };
+        model.run.findings = (1..=count).map(finding).collect();
         model
     })
 }

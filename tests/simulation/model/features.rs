@@ -8,10 +8,9 @@ use quorate::{
         Etcd,
         defaults::{LOCALHOST, PEER_NAME_FLAG},
     },
-    event::{Step, TaskId},
     logic::{
         plan::{Access, Action, CaStage},
-        script::task_name,
+        script::{Step, TaskId, task_name},
         steps::{Assignment, SurveyedNode},
         survey::Answer,
     },

@@ -10,8 +10,7 @@ use std::{
 
 use quorate::{
     cluster::{self, Cluster, ClusterId, EtcdVersion, Identity, MemberId},
-    event::observation::KnownMember,
-    logic::steps::members::placeholder_url,
+    logic::{steps::members::placeholder_url, survey::observation::KnownMember},
 };
 
 use super::{

@@ -7,11 +7,10 @@ use std::{
 
 use quorate::{
     cluster::{Cluster, Etcd, MemberName, backup::BackupPolicy},
-    event::{Step, TaskId},
     logic::{
         plan::{CertificateState, Trust},
         reconcile::addresses_to_query,
-        script::{layout, task_name},
+        script::{Step, TaskId, layout, task_name},
         side_ports::{METRICS_FLAG, METRICS_URL},
         steps::{NodeInputs, SurveyedNode},
         survey::{

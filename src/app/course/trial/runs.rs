@@ -5,9 +5,11 @@ use std::sync::Arc;
 use super::{Trial, Verdict};
 use crate::{
     app::{Error, FailedTo, Result, launch::configure, run::Run},
-    event::{Ended, Finding, Step},
     logic::{
+        findings::Finding,
+        record::Ended,
         run_view::RunView,
+        script::Step,
         steps::Request,
         training::predictions::{Question, Source, script},
     },
@@ -62,8 +64,9 @@ impl Trial {
         let mut view = RunView::default();
         for record in records {
             view.apply(&record);
-            let is_done =
-                |step: &&Step| view.went && view.nodes.iter().all(|node| node.is_past(**step));
+            let is_done = |step: &&Step| {
+                view.is_confirmed() && view.nodes.iter().all(|node| node.is_past(**step))
+            };
             if let Some(step) = pauses.first().filter(is_done) {
                 self.test_prediction(*step);
                 pauses.split_off_first();

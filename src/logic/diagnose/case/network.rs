@@ -2,8 +2,8 @@
 
 use super::Case;
 use crate::{
+    base::words::list,
     cluster::{Member, MemberName},
-    event::words::list,
     logic::{
         diagnose::evidence::UnitState,
         findings::{Diagnosis, FindingId, Key, found, values},

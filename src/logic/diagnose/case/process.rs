@@ -3,7 +3,6 @@
 use super::{Case, comparison::as_evidence, failed_task, failed_to_start};
 use crate::{
     cluster::MemberName,
-    event::{Step, state::NodeState},
     logic::{
         diagnose::{
             evidence::{Evidence, Scope, UnitState},
@@ -11,6 +10,8 @@ use crate::{
         },
         findings::{Diagnosis, FindingId, Key, Tag, Variant, found, has_tag, values},
         plan::ChangeKind,
+        run_view::node::NodeState,
+        script::Step,
         steps::verify::measurement::FailedRequest,
     },
 };

@@ -1,17 +1,13 @@
 use super::*;
 use crate::{
-    cluster::{ClusterId, EtcdVersion, MemberId, file::tests::lab},
-    event::{
-        Finding, Intent, MemberPlan, Observation, RunEvent, RunStarted, TaskId, TaskPlan,
-        observation::PathSeen,
-    },
+    cluster::{ClusterId, EtcdVersion, MemberId, MemberPlan, file::tests::lab},
     logic::{
-        findings::{Occasion, Verdict, decide},
+        findings::{Finding, Occasion, Verdict, decide},
         plan::Change,
-        record::Record,
-        script::{Script, Task},
+        record::{Event, Intent, Observation, Record, RunStarted},
+        script::{Script, Task, TaskId, TaskPlan},
         steps::verify::{self, measurement::Measurement},
-        survey::MemberAnswer,
+        survey::{MemberAnswer, observation::PathSeen},
     },
 };
 
@@ -47,7 +43,7 @@ impl Scene {
         let mut evidence = BTreeMap::new();
         let mut measurements = Measurements::new();
         let named = members.iter().map(|m| (m.name.clone(), m.address, m.id));
-        let knows = crate::event::table::predicted(&named.collect::<Vec<_>>());
+        let knows = crate::logic::run_view::table::predicted(&named.collect::<Vec<_>>());
         for (member, id) in cluster.members.iter().zip(1..) {
             let printed = format!(
                 "{HEALTHY}variable /etc/default/etcd ETCD_NAME={}\n{}",
@@ -75,7 +71,7 @@ impl Scene {
                     EtcdVersion::new(3, 6, 17),
                 )
             };
-            state.apply(&Record::new(1, RunEvent::Seen { what: Observation::Member(seen) }));
+            state.apply(&Record::new(1, Event::Seen { what: Observation::Member(seen) }));
         }
 
         let start = (!answers).then(|| Change::for_nodes(ChangeKind::Start, vec![2]));
@@ -103,7 +99,7 @@ impl Scene {
             fault: Some(fault.to_string()),
             took_us: 0,
         };
-        self.state.apply(&Record::new(2, RunEvent::Seen { what: Observation::Path(path) }));
+        self.state.apply(&Record::new(2, Event::Seen { what: Observation::Path(path) }));
     }
 
     fn explain(&self) -> Vec<Diagnosis> {
@@ -136,19 +132,12 @@ impl Scene {
 fn started_check(cluster: &Cluster, members: &[MemberPlan]) -> RunView {
     let mut state = RunView::default();
     let started = RunStarted {
-        format: 1,
-        quorate: String::new(),
-        at: String::new(),
-        intent: Intent::Check,
-        practice: false,
         cluster: cluster.name.clone(),
         cluster_id: ClusterId(1),
-        token: None,
-        members: members.to_vec(),
         steps: vec![Step::Verify],
-        frame: String::new(),
+        ..RunStarted::sample(Intent::Check, members)
     };
-    state.apply(&Record::new(0, RunEvent::RunStarted(started)));
+    state.apply(&Record::new(0, Event::RunStarted(Box::new(started))));
     state
 }
 
@@ -392,11 +381,18 @@ fn a_failed_task_quotes_its_error_and_names_what_blocks_its_path() {
         let plan: TaskPlan = task.plan();
         let tail = ["working", error, ""].map(str::to_owned).into();
         let outcome = TaskOutcome::Failed { error: "the command failed".to_owned(), tail };
-        let planned = RunEvent::Planned { node: node.clone(), step: id.step, tasks: vec![plan] };
+        let planned = Event::Planned {
+            node: node.clone(),
+            step: id.step,
+            tasks: vec![plan],
+            commands: Default::default(),
+            mode: None,
+            settings: None,
+        };
         scene.state.apply(&Record::new(2, planned));
         scene
             .state
-            .apply(&Record::new(3, RunEvent::TaskEnded { node, task: id, outcome, took_ms: 0 }));
+            .apply(&Record::new(3, Event::TaskEnded { node, task: id, outcome, took_ms: 0 }));
         assert!(needs_evidence(&scene.state, &scene.measurements));
         let finding = scene.finding();
         assert!(finding.starts_with(says) && finding.contains(error), "{finding}");
@@ -409,7 +405,7 @@ fn a_wrong_address_explains_why_its_member_cannot_read() {
     let third = &scene.state.nodes[2];
     let name = third.plan.name.clone();
     let seen = MemberAnswer { serves_reads: false, ..third.member.clone().unwrap() };
-    scene.state.apply(&Record::new(2, RunEvent::Seen { what: Observation::Member(seen) }));
+    scene.state.apply(&Record::new(2, Event::Seen { what: Observation::Member(seen) }));
     assert!(scene.finding().contains("did not answer a consistent read"));
 
     let taken = found(Key::ADDRESS_TAKEN, Some(&name), values!(others = "icc-etcd-1"));

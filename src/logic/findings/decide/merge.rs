@@ -3,7 +3,7 @@
 use itertools::Itertools;
 
 use super::Detected;
-use crate::{event::words::list, logic::findings::diagnosis::MERGED_VALUE};
+use crate::{base::words::list, logic::findings::diagnosis::MERGED_VALUE};
 
 /// The values that are each application's own. All others describe the cause.
 const PER_APPLICATION: [&str; 5] = ["client", "command", "reload", "learn", "restart"];

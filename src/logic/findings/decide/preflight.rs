@@ -3,10 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Detected, Source};
-use crate::{
-    event::Severity,
-    logic::findings::{Command, FindingId, Fix, Key, Tag, catalog},
-};
+use crate::logic::findings::{Command, FindingId, Fix, Key, Severity, Tag, catalog};
 
 /// What the rules need to know about the run and its plan.
 #[derive(Clone, Copy, Debug)]

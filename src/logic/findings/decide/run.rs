@@ -1,10 +1,7 @@
 //! The rules that keep a run from repeating or contradicting what it has reported.
 
 use super::Detected;
-use crate::{
-    event::Severity,
-    logic::findings::{Fix, Key, Tag},
-};
+use crate::logic::findings::{Fix, Key, Severity, Tag};
 
 /// A step has only run into the unusable certificate that Preflight has reported.
 pub(super) fn is_local_fault_again(own: &Detected, of_step: &Detected) -> bool {

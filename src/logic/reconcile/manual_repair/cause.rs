@@ -4,10 +4,9 @@
 use super::commands;
 use crate::{
     cluster::{MemberId, MemberName},
-    event::Finding,
     logic::{
         diagnose::{evidence::Evidence, unit},
-        findings::{Diagnosis, FindingId, Key, found, placeholder, values},
+        findings::{Diagnosis, Finding, FindingId, Key, found, placeholder, values},
         script::quote,
         survey::service::Service,
     },

@@ -5,11 +5,10 @@ use itertools::Itertools;
 
 use crate::{
     cluster::{MemberId, etcd::variable, releases::Feature},
-    event::observation::KnownMember,
     logic::{
         plan::Access,
         script::quote,
-        survey::{MemberAnswer, service::Service},
+        survey::{MemberAnswer, observation::KnownMember, service::Service},
     },
 };
 

@@ -2,13 +2,10 @@
 
 use super::{EarlierAttempt, Part, Surveys, keep::Hindrance};
 use crate::{
+    base::words::{count, list},
     cluster::MemberName,
-    event::{
-        Finding,
-        words::{count, list},
-    },
     logic::{
-        findings::{Diagnosis, Fix, Key, Values, Variant, found, values, warning},
+        findings::{Diagnosis, Finding, Fix, Key, Values, Variant, found, values, warning},
         plan::{ChangeKind, Content, Plan},
         reconcile::{Assessment, Inputs},
         script::{layout::LOCAL_UNIT_PATH, quote},

@@ -1,14 +1,11 @@
 //! Tests the plans and refusals that result from given facts.
 
 use super::*;
-use crate::{
-    event::{Step, TaskId},
-    logic::{
-        plan::{CaStage, Decision, Reconciler},
-        record::release_note::ReleaseNote,
-        script::task_name,
-        steps::Operation,
-    },
+use crate::logic::{
+    plan::{CaStage, Decision, Reconciler},
+    record::release_note::ReleaseNote,
+    script::{Step, TaskId, task_name},
+    steps::Operation,
 };
 
 fn refusal(world: &mut World) -> Option<Reason> {

@@ -1,12 +1,9 @@
 //! Tests that a leader election does not change the lines from which a plan gets its number.
 
 use super::*;
-use crate::{
-    event::{Step, TaskId},
-    logic::{
-        script::task_name,
-        steps::{Operation, request::Defragment},
-    },
+use crate::logic::{
+    script::{Step, TaskId, task_name},
+    steps::{Operation, request::Defragment},
 };
 
 /// The plan's changes, with this member as the leader.

@@ -3,9 +3,8 @@
 use super::{decisions::install, *};
 use crate::{
     cluster::firewall::FirewallPolicy,
-    event::Finding,
     logic::{
-        findings::Diagnosis,
+        findings::{Diagnosis, Finding},
         plan::ChangeKind::{CloseFirewall, JoinAsLearner, OpenFirewall, Promote, Remove},
         steps::{
             NodeContext, NodeFiles, Operation, check_across_nodes, firewall::findings::left_over,

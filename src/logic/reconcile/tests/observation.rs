@@ -3,10 +3,9 @@
 use super::{firewall::turn_on, *};
 use crate::{
     cluster::firewall::FirewallPolicy,
-    event::{Step, TaskId},
     logic::{
         plan::{Firewalls, Lock, MemberEntry, MemberReport, Node, Settings},
-        script::task_name,
+        script::{Step, TaskId, task_name},
         survey::{Answer, records::RestoreRecord},
     },
 };

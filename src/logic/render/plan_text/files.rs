@@ -3,8 +3,8 @@
 
 use crate::{
     cluster::Digest,
-    event::FileChange,
     logic::{
+        record::FileChange,
         script::{
             LocalFile,
             layout::{

@@ -5,11 +5,10 @@ use std::sync::Arc;
 use super::syntax::Resource;
 use crate::{
     cluster::{EtcdVersion, etcd::variable, releases::Feature},
-    event::Step,
     logic::{
         render::secret_settings,
         script::{
-            LocalFile, Script, Task,
+            LocalFile, Script, Step, Task,
             layout::{
                 self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, LOCAL_UNIT_PATH,
                 ROOT_USER_CERT, ROOT_USER_KEY,

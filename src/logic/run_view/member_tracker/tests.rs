@@ -1,11 +1,7 @@
 use super::*;
-use crate::{
-    event::TaskId,
-    logic::{
-        record::{Detail, Entry, Record},
-        run_view::RunView,
-    },
-    runtime::history::run_log_reader::parse_event,
+use crate::logic::{
+    record::{Event, Record},
+    run_view::RunView,
 };
 
 const SETUP: &str = include_str!("../../../../tests/fixtures/screens/healthy.ndjson");
@@ -14,7 +10,7 @@ const REPAIR: &str = include_str!("../../../../tests/fixtures/screens/repair.ndj
 
 fn play(log: &str, until_ms: u64) -> RunView {
     let mut view = RunView::default();
-    let records = log.lines().map(|line| parse_event(line).unwrap());
+    let records = log.lines().map(|line| serde_json::from_str::<Record>(line).unwrap());
     records.filter(|record| record.ms <= until_ms).for_each(|record| view.apply(&record));
     view
 }
@@ -48,11 +44,12 @@ fn assert_story(log: &str, story: &[(u64, &str)]) {
 fn the_packages_own_etcd_wins_no_election_in_the_new_cluster() {
     let mut view = play(SETUP, 3_000);
     let alone = "8e9e05c52164694d".parse().unwrap();
+    let leadership = Leadership { id: alone, leader: Some(alone), version: None, has_alarm: None };
     for node in ["icc-etcd-3", "icc-etcd-5"] {
-        view.tracker.set_leader(&node.parse().unwrap(), alone, Some(alone));
+        view.tracker.set_leader(&node.parse().unwrap(), leadership);
     }
 
-    let records = SETUP.lines().map(|line| parse_event(line).unwrap());
+    let records = SETUP.lines().map(|line| serde_json::from_str::<Record>(line).unwrap());
     records.filter(|record| record.ms > 3_000).for_each(|record| view.apply(&record));
     assert_eq!(view.history.transitions(), play(SETUP, u64::MAX).history.transitions());
 }
@@ -76,8 +73,8 @@ fn members_that_stop_for_the_move_to_tls_are_not_shown_as_up() {
     let mut view = play(SETUP, 9_000);
     let names: Vec<_> = view.nodes.iter().map(|node| node.plan.name.clone()).collect();
     for node in names {
-        let task = TaskId::new(Step::Configure, task_name::STOP_OLD);
-        view.apply(&Record::new(9_001, RunEvent::TaskStarted { node, task }));
+        let transition = Transition::Stopping;
+        view.apply(&Record::new(9_001, Event::MemberTransition { node, transition }));
     }
     assert_eq!(describe(&view.cluster(Some(9_001))), "NO QUORUM xxxxx");
 }
@@ -150,13 +147,13 @@ fn another_etcd_on_a_node_does_not_cost_a_future_cluster_its_quorum() {
             .replacen(r#""there":[]"#, r#""there":["etcd is running"]"#, 1)
             .replace(r#""intent":"up""#, &format!(r#""intent":"{intent}""#));
         let mut view = RunView::default();
-        let records = log.lines().map(|line| parse_event(line).unwrap());
-        for record in records.take_while(|record| record.event != RunEvent::Ready) {
+        let records = log.lines().map(|line| serde_json::from_str::<Record>(line).unwrap());
+        for record in records.take_while(|record| record.event != Event::Ready) {
             view.apply(&record);
         }
         assert_eq!(view.cluster(None).health, ClusterHealth::NoQuorum);
 
-        view.apply(&Record::new(view.ms, Entry::new(RunEvent::Unknown, Detail::NoCluster)));
+        view.apply(&Record::new(view.ms, Event::NoCluster));
         assert_eq!(view.cluster(None).health, ClusterHealth::NotStarted);
     }
 }
@@ -170,13 +167,15 @@ fn a_lost_node_is_down_only_if_another_member_answers() {
         for (index, name) in names.into_iter().enumerate() {
             let status = if index < count { VoterStatus::Down } else { VoterStatus::Serving };
             if index < count {
-                let lost =
-                    RunEvent::Lost { node: name.clone(), reason: String::new(), again: false };
+                let lost = Event::Lost { node: name.clone(), reason: String::new(), again: false };
                 view.apply(&Record::new(view.ms, lost));
             }
             voters.push(Voter { name, status });
         }
-        view.tracker.set_voters(view.state.ms, &view.state, &voters);
+        view.apply(&Record::new(
+            view.ms,
+            Event::Seen { what: Observation::Voters { voters: voters.into() } },
+        ));
         describe(&view.cluster(None))
     };
     assert_eq!(after_losing(5), "UNKNOWN ?????");

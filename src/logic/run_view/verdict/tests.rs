@@ -1,16 +1,13 @@
 use super::*;
-use crate::{
-    event::{Observation, RunEvent},
-    logic::{
-        findings::{found, values},
-        record::Record,
-        run_view::tests::records,
-    },
+use crate::logic::{
+    findings::{found, values},
+    record::{Event, Observation, Record},
+    run_view::tests::records,
 };
 
-const CHECK: &str = include_str!("../../../../tests/fixtures/logs/v1-check.ndjson");
-const SETUP: &str = include_str!("../../../../tests/fixtures/logs/v1-healthy.ndjson");
-const FAILED_SETUP: &str = include_str!("../../../../tests/fixtures/logs/v1-failure.ndjson");
+const CHECK: &str = include_str!("../../../../tests/fixtures/screens/agrees.ndjson");
+const SETUP: &str = include_str!("../../../../tests/fixtures/screens/healthy.ndjson");
+const FAILED_SETUP: &str = include_str!("../../../../tests/fixtures/screens/no-packages.ndjson");
 
 /// The view after the records that `keep` selects.
 fn fold(log: &str, keep: impl Fn(&Record) -> bool) -> RunView {
@@ -20,11 +17,11 @@ fn fold(log: &str, keep: impl Fn(&Record) -> bool) -> RunView {
 }
 
 fn is_read_back(record: &Record) -> bool {
-    matches!(record.event, RunEvent::Seen { what: Observation::Read { .. } })
+    matches!(record.event, Event::Seen { what: Observation::Read { .. } })
 }
 
 fn is_first_answer(record: &Record) -> bool {
-    matches!(&record.event, RunEvent::Seen { what: Observation::Member(answer) }
+    matches!(&record.event, Event::Seen { what: Observation::Member(answer) }
         if answer.node.as_str().ends_with('1'))
 }
 
@@ -55,15 +52,15 @@ fn a_change_that_fails_is_unfinished_and_a_check_names_the_clusters_state() {
     let mut check = fold(CHECK, |record| !is_first_answer(record));
     let started = check.started.clone().unwrap();
     let what = Observation::Existing { cluster: started.cluster_id, members: started.members };
-    check.apply(&Record::new(check.ms, RunEvent::Seen { what }));
+    check.apply(&Record::new(check.ms, Event::Seen { what }));
     assert_eq!(RunVerdict::new(&check, Ended::Incomplete), failed(Failure::Degraded));
 }
 
 #[test]
 fn a_silent_node_is_part_of_the_verdict_only_if_there_is_no_cluster() {
     let is_survey =
-        |record: &Record| matches!(record.event, RunEvent::Seen { what: Observation::Node(_) });
-    let is_start = |record: &Record| matches!(record.event, RunEvent::RunStarted(_));
+        |record: &Record| matches!(record.event, Event::Seen { what: Observation::Node(_) });
+    let is_start = |record: &Record| matches!(record.event, Event::RunStarted(_));
     let is_part = |mut view: RunView| {
         records(SETUP).filter(is_survey).take(5).for_each(|fresh| view.apply(&fresh));
         assert!(view.nodes.iter().all(NodeState::is_fresh));

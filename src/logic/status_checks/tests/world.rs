@@ -12,7 +12,6 @@ use crate::{
         Cluster, ClusterId, Digest, Member, MemberId, MemberName, application::Application,
         etcd::variable,
     },
-    event::observation::KnownMember,
     logic::{
         connect::{client_status::ClientStatus, members_ca::MembersCa},
         findings::{Findings, Occasion, decide},
@@ -25,7 +24,7 @@ use crate::{
             served::{FolderCopy, ServedCertificate, ServedCertificates},
         },
         steps::{NodeFiles, configure::env_file},
-        survey::{MemberAnswer, records::FileVersion},
+        survey::{MemberAnswer, observation::KnownMember, records::FileVersion},
     },
 };
 

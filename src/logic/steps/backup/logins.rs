@@ -7,8 +7,8 @@
 //! role root.
 
 use crate::{
+    base::words::list,
     cluster::Etcd,
-    event::words::list,
     logic::{
         findings::{Diagnosis, Key, found, values},
         steps::configure::env_file,

@@ -8,9 +8,8 @@ pub mod manual;
 use super::{shell, snapshot::Snapshot};
 use crate::{
     cluster::Cluster,
-    event::Step,
     logic::{
-        script::{Script, ScriptBuilder, Task, layout::STATE_DIR, task_name},
+        script::{Script, ScriptBuilder, Step, Task, Transition, layout::STATE_DIR, task_name},
         steps::{
             NodeContext,
             configure::data_dir,
@@ -76,6 +75,7 @@ pub fn replace_data(node: &NodeContext<'_>, record: &RestoreRecord) -> Task {
     let change = exchange(node, record).build().with_timeout(restart_guard::TIMEOUT);
     let title = "Stop etcd, and exchange its data for the restored data";
     Task::new(Step::Configure, task_name::REPLACE_DATA, title, probe.build(), change)
+        .with_transition(Transition::Stopping)
 }
 
 pub(in crate::logic::steps) fn exchange(

@@ -3,9 +3,10 @@
 use super::{compare, shell, status::Scope};
 use crate::{
     cluster::{Cluster, Member, backup::DEFAULT_DIR},
-    event::Step,
     logic::{
-        script::{Script, Task, layout::BACKUP_LEDGER, move_aside::TIMESTAMP, quote, task_name},
+        script::{
+            Script, Step, Task, layout::BACKUP_LEDGER, move_aside::TIMESTAMP, quote, task_name,
+        },
         steps::NodeContext,
         survey::Facts,
     },

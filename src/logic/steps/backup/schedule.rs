@@ -6,11 +6,9 @@ use crate::{
         Digest,
         backup::{AfterCommand, BackupPolicy},
     },
-    event::Step,
-    logic::survey::records::InstalledSchedule,
     logic::{
         script::{
-            LocalFile, Script, ScriptBuilder, Task, here_doc,
+            LocalFile, Script, ScriptBuilder, Step, Task, here_doc,
             layout::{
                 BACKUP_AFTER, BACKUP_ENVIRONMENT, BACKUP_LEDGER, BACKUP_SCRIPT, BACKUP_SUMMARY,
                 FALLBACK_BACKUP_SCRIPT, STATE_DIR,
@@ -23,6 +21,7 @@ use crate::{
             NodeContext,
             files::{DURABLE, cat, write_atomically},
         },
+        survey::records::InstalledSchedule,
     },
 };
 

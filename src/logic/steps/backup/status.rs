@@ -6,9 +6,11 @@ use serde::Serialize;
 
 use super::compare::Agreement;
 use crate::{
-    base::units::age,
+    base::{
+        units::age,
+        words::{count, list},
+    },
     cluster::MemberName,
-    event::words::{count, list},
     logic::{
         findings::{Diagnosis, Key, found, values},
         survey::records::TimerState,

@@ -4,10 +4,9 @@ use std::{path::Path, time::Duration};
 
 use crate::{
     cluster::{Cluster, ClusterId, MemberId},
-    event::Step,
     logic::{
         script::{
-            Script, ScriptBuilder, Task,
+            Script, ScriptBuilder, Step, Task,
             layout::{DATA_DIR_ENTRIES, quoted_data_dir},
             task_name,
         },

@@ -10,7 +10,6 @@ use itertools::Itertools;
 use super::{client_address, kept};
 use crate::{
     cluster::{Address, Cluster, Member, MemberName, secret_setting::is_secret},
-    event::observation::KnownMember,
     logic::{
         script::{
             Script, ScriptBuilder,
@@ -23,6 +22,7 @@ use crate::{
         },
         survey::{
             Facts,
+            observation::KnownMember,
             settings::{
                 DEFAULTS_PREFIX, KEPT_LIST_PREFIX, KEY_LIST_PREFIX, MANAGED_PATTERN, READ_SETTINGS,
                 is_bootstrap_setting,
@@ -446,11 +446,13 @@ mod tests {
     use super::*;
     use crate::{
         cluster::{ClusterId, MemberId, file::tests::lab},
-        event::observation::KnownMember,
         logic::{
             script::node_shell,
             steps::{ExistingCluster, NodeFiles},
-            survey::settings::{expand, parse_key_list},
+            survey::{
+                observation::KnownMember,
+                settings::{expand, parse_key_list},
+            },
         },
     };
 

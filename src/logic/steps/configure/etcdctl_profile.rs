@@ -7,10 +7,9 @@
 
 use crate::{
     cluster::{Digest, releases::Feature},
-    event::Step,
     logic::{
         script::{
-            Script, ScriptBuilder, Task, fill,
+            Script, ScriptBuilder, Step, Task, fill,
             layout::{CA, PROFILE_HEADER},
             move_aside,
             task::OUTDATED,

@@ -10,8 +10,8 @@ use itertools::Itertools;
 
 use super::{FirewallPlan, NodeFirewall};
 use crate::{
+    base::words,
     cluster::{Cluster, Member, MemberId, MemberName, firewall::Network},
-    event::words,
     logic::{
         findings::{Diagnosis, Key, found, values, warning},
         script::quote,

@@ -25,7 +25,6 @@ use crate::{
         Address, CLIENT_PORT, Cluster, Member, MemberId, MemberName, PEER_PORT,
         firewall::FirewallPolicy,
     },
-    event::observation::KnownMember,
     logic::{
         plan::{Rule as SafetyRule, Rules},
         side_ports::metrics_port,
@@ -34,6 +33,7 @@ use crate::{
             Facts,
             facts::PortState,
             firewall::{Conflict, Firewall, Rule},
+            observation::KnownMember,
         },
     },
 };

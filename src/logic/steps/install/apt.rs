@@ -5,12 +5,9 @@
 
 use std::time::Duration;
 
-use crate::{
-    event::Step,
-    logic::{
-        script::{Script, ScriptBuilder, Task, task_name},
-        survey::Facts,
-    },
+use crate::logic::{
+    script::{Script, ScriptBuilder, Step, Task, task_name},
+    survey::Facts,
 };
 
 /// How long apt waits for a lock, in seconds.

@@ -3,13 +3,10 @@
 use std::time::Duration;
 
 use super::apt::{LOCK_MESSAGE, retry_function};
-use crate::{
-    event::Step,
-    logic::{
-        script::{Task, layout::MIN_FREE_KIB, task_name},
-        steps::{NodeContext, configure::data_dir},
-        survey::Facts,
-    },
+use crate::logic::{
+    script::{Step, Task, layout::MIN_FREE_KIB, task_name},
+    steps::{NodeContext, configure::data_dir},
+    survey::Facts,
 };
 
 /// Whether etcd's disk is full, and has enough space once apt's package cache is clean.

@@ -7,9 +7,8 @@
 
 use crate::{
     cluster::{Cluster, Digest, Member},
-    event::Step,
     logic::{
-        script::{Script, ScriptBuilder, Task, task::OUTDATED, task_name},
+        script::{Script, ScriptBuilder, Step, Task, task::OUTDATED, task_name},
         steps::{
             NodeContext,
             files::{REMOVE_GENERATED, cat, probe_content, write_atomically},

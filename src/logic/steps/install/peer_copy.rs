@@ -11,8 +11,10 @@ use std::path::PathBuf;
 pub use self::tasks::{copy_file, receive_packages, send_packages};
 use crate::{
     cluster::{Digest, MemberName, url_login},
-    event::Remedy,
-    logic::script::{LocalFile, Script},
+    logic::{
+        script::{LocalFile, Script},
+        steps::install::remedy::Remedy,
+    },
 };
 
 const MAX_FILE_BYTES: usize = 64 << 10;

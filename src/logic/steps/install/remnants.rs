@@ -1,11 +1,8 @@
 //! Moves an earlier attempt's broken programs and conflicting drop-ins aside.
 
-use crate::{
-    event::Step,
-    logic::{
-        script::{Script, ScriptBuilder, Task, move_aside, task_name},
-        steps::{NodeContext, preflight::remnants},
-    },
+use crate::logic::{
+    script::{Script, ScriptBuilder, Step, Task, move_aside, task_name},
+    steps::{NodeContext, preflight::remnants},
 };
 
 /// Without the user's consent, preflight refuses the drop-ins, and the programs stay.

@@ -15,10 +15,9 @@ pub use self::findings::findings;
 use super::{apt, drop_in};
 use crate::{
     cluster::{Cluster, Etcd, EtcdVersion, Member, etcd::Source, url_login::SplitUrl},
-    event::Step,
     logic::{
         script::{
-            LocalFile, Script, ScriptBuilder, Task,
+            LocalFile, Script, ScriptBuilder, Step, Task,
             layout::{RELEASES_DIR, program_path},
             task_name,
         },

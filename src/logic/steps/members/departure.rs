@@ -6,21 +6,18 @@
 use std::collections::BTreeSet;
 
 use super::{Host, TIMEOUT, quorum_check};
-use crate::{
-    event::Step,
-    logic::{
-        script::{
-            Script, ScriptBuilder, Task,
-            layout::{BACKUP_AFTER, STATE_DIR},
-            task_name,
-        },
-        steps::{
-            NodeContext,
-            files::DURABLE,
-            private_keys::{self, FolderKeys},
-        },
-        survey::{records::Departure, settings::READ_SETTINGS, wal},
+use crate::logic::{
+    script::{
+        Script, ScriptBuilder, Step, Task,
+        layout::{BACKUP_AFTER, STATE_DIR},
+        task_name,
     },
+    steps::{
+        NodeContext,
+        files::DURABLE,
+        private_keys::{self, FolderKeys},
+    },
+    survey::{records::Departure, settings::READ_SETTINGS, wal},
 };
 
 fn variables(departure: &Departure) -> ScriptBuilder {

@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 
 use super::network;
 use crate::{
-    base::units::age,
+    base::{units::age, words},
     cluster::{Cluster, EtcdVersion, MemberName, fault_tolerance, kubeadm},
-    event::words,
     logic::{
         findings::{self, Diagnosis, Key, values},
         steps::{Operation, SurveyedNode, firewall},
@@ -245,7 +244,7 @@ fn check_reboots(
 mod tests {
     use super::*;
     use crate::cluster::{Release, file::tests::lab};
-    use crate::event::Severity;
+    use crate::logic::findings::Severity;
 
     /// Checks five fresh machines after applying `change` to each one's facts.
     fn found(change: impl Fn(&str, &mut Facts)) -> Vec<(String, Severity)> {

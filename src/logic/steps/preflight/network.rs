@@ -3,8 +3,8 @@
 use std::{collections::BTreeMap, net::IpAddr};
 
 use crate::{
+    base::words::list,
     cluster::{CLIENT_PORT, Cluster, Member, MemberName, PEER_PORT},
-    event::words::list,
     logic::{
         findings::{Diagnosis, Key, found, values, warning},
         steps::{NodeContext, NodeInputs, SurveyedNode},

@@ -3,8 +3,8 @@ use std::{path::PathBuf, sync::Arc};
 use super::*;
 use crate::{
     cluster::{ClusterId, Etcd, MemberId, Release, file::tests::lab},
-    event::Severity,
     logic::{
+        findings::Severity,
         steps::{ExistingCluster, NodeFiles, NodeInputs, install},
         survey::{
             Answer, Facts,

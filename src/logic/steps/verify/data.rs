@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::stall::Position;
 use crate::{
+    base::words::list,
     cluster::{MemberName, quorum},
-    event::words::list,
     logic::{
         findings::{Diagnosis, Fix, Key, found, values},
         survey::response::DataHash,

@@ -8,15 +8,15 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::{Finding, RunState, Severity},
     logic::{
-        findings::{self, Diagnosis, FindingId, Key, values},
+        findings::{self, Diagnosis, Finding, FindingId, Key, Severity, values},
+        run_view::RunView,
         survey::{MemberAnswer, member_answer::AlarmKind},
     },
 };
 
 /// Returns the problems found by verification. It passed if none is a blocker, and no request failed.
-pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis> {
+pub fn findings(state: &RunView, measurements: &Measurements) -> Vec<Diagnosis> {
     let Some(started) = &state.started else { return Vec::new() };
     let members = || state.nodes.iter().filter(|node| !node.is_outside());
     // Without a quorum, the ID of a member that does not answer is only a prediction.
@@ -67,19 +67,19 @@ pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis>
 }
 
 /// Whether a member has refused this computer's certificate, because it is from a new CA.
-pub fn was_refused(state: &RunState) -> bool {
+pub fn was_refused(state: &RunView) -> bool {
     answers(state).any(|answer| answer.has_other_ca)
 }
 
 /// Whether an earlier finding explains why the member did not respond.
-fn is_explained(state: &RunState, name: &MemberName) -> bool {
+fn is_explained(state: &RunView, name: &MemberName) -> bool {
     let explains = |f: &Finding| f.severity == Severity::Stop && f.node.as_ref() == Some(name);
     state.findings.iter().any(explains)
 }
 
 /// Whether quorate can use the test key. With authentication enabled, a healthy cluster may deny
 /// that.
-pub fn has_key_access(state: &RunState) -> bool {
+pub fn has_key_access(state: &RunView) -> bool {
     !answers(state).any(MemberAnswer::is_denied)
 }
 
@@ -98,7 +98,7 @@ pub enum DrillAccessError {
 ///
 /// # Errors
 /// Returns the first reason why they cannot.
-pub fn may_drill(state: &RunState) -> Result<(), DrillAccessError> {
+pub fn may_drill(state: &RunView) -> Result<(), DrillAccessError> {
     if !has_key_access(state) {
         Err(DrillAccessError::AuthEnabled)
     } else if answers(state).any(|answer| answer.lacks_gateway) {
@@ -110,11 +110,11 @@ pub fn may_drill(state: &RunState) -> Result<(), DrillAccessError> {
     }
 }
 
-fn answers(state: &RunState) -> impl Iterator<Item = &MemberAnswer> {
+fn answers(state: &RunView) -> impl Iterator<Item = &MemberAnswer> {
     state.nodes.iter().filter_map(|node| node.member.as_ref())
 }
 
-fn check_auth(state: &RunState, is_healthy: bool) -> Option<Diagnosis> {
+fn check_auth(state: &RunView, is_healthy: bool) -> Option<Diagnosis> {
     if has_key_access(state) {
         return None;
     }
@@ -129,7 +129,7 @@ fn check_read(name: &MemberName, status: &MemberAnswer) -> Option<Diagnosis> {
 }
 
 /// Returns one finding per kind of alarm, since every member reports the whole cluster's alarms.
-fn alarms(state: &RunState) -> Vec<Diagnosis> {
+fn alarms(state: &RunView) -> Vec<Diagnosis> {
     let name_of = |id| {
         let answer = answers(state).find(|answer| answer.id == id);
         answer.map(|answer| &answer.node).or_else(|| state.name_of(id))
@@ -163,7 +163,7 @@ pub(super) fn has_slow_disk(measurements: &Measurements, node: &MemberName) -> b
 }
 
 /// Reports all slow disks in one finding, because practice machines share a disk.
-fn slow_disks(state: &RunState, measurements: &Measurements) -> Option<Diagnosis> {
+fn slow_disks(state: &RunView, measurements: &Measurements) -> Option<Diagnosis> {
     // etcd's fsync times include any wait for a CPU, so a CPU-starved node is not reported as
     // having a slow disk.
     let explained = strain::machine_findings(&inspected_members(state, measurements));
@@ -189,7 +189,7 @@ fn slow_disks(state: &RunState, measurements: &Measurements) -> Option<Diagnosis
     Some(findings::found(key, None, values!(ms = ms, nodes = names.join(", "))))
 }
 
-fn check_leader(state: &RunState, is_cut_off: impl Fn(&MemberName) -> bool) -> Option<Diagnosis> {
+fn check_leader(state: &RunView, is_cut_off: impl Fn(&MemberName) -> bool) -> Option<Diagnosis> {
     let connected = state.nodes.iter().filter(|n| !is_cut_off(&n.plan.name));
     let status = connected.filter_map(|n| n.member.as_ref());
     let leaders: BTreeSet<_> = status.map(|m| m.leader).collect();

@@ -10,16 +10,16 @@ use super::{
     strain::{self, InspectedMember, NodeOverload, OverloadMetrics},
 };
 use crate::{
-    base::units::age,
-    cluster::{MemberName, releases::Feature},
-    event::{
-        Intent, RunState,
-        observation::KnownMember,
+    base::{
+        units::age,
         words::{all, capitalize, list},
     },
+    cluster::{MemberName, releases::Feature},
     logic::{
         findings::{Diagnosis, Key, Variant, found, values},
-        survey::{MemberAnswer, response::DataHash},
+        record::Intent,
+        run_view::RunView,
+        survey::{MemberAnswer, observation::KnownMember, response::DataHash},
     },
 };
 
@@ -85,7 +85,7 @@ pub fn is_at_quota(db_bytes: u64, quota_bytes: Option<u64>) -> bool {
     nearly_full(db_bytes, quota_bytes) >= Some(100)
 }
 
-pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) -> Vec<Diagnosis> {
+pub fn findings(state: &RunView, measurements: &Measurements, now_unix: i64) -> Vec<Diagnosis> {
     let Some(started) = state.started.as_ref().filter(|run| run.intent != Intent::Members) else {
         return Vec::new();
     };
@@ -122,7 +122,7 @@ pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) ->
 
 /// Reports a slow network and overloaded machines.
 fn check_overload(
-    state: &RunState,
+    state: &RunView,
     measurements: &Measurements,
     is_complete: bool,
 ) -> Vec<Diagnosis> {
@@ -146,7 +146,7 @@ fn check_overload(
 }
 
 pub(super) fn inspected_members<'a>(
-    state: &'a RunState,
+    state: &'a RunView,
     measurements: &'a Measurements,
 ) -> Vec<InspectedMember<'a>> {
     let inspected = state.nodes.iter().filter_map(|node| {
@@ -163,7 +163,7 @@ pub(super) fn inspected_members<'a>(
 }
 
 /// Whether the data of all members was compared, and is the same.
-pub fn proves_data_equal(state: &RunState, measurements: &Measurements) -> bool {
+pub fn proves_data_equal(state: &RunView, measurements: &Measurements) -> bool {
     let members: Vec<_> = state.nodes.iter().filter_map(|node| node.member.as_ref()).collect();
     compare_data(&members, measurements).is_some_and(|comparison| comparison.is_unanimous())
 }

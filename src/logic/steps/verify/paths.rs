@@ -5,8 +5,11 @@ use std::{collections::BTreeSet, fmt};
 use super::measurement::Measurements;
 use crate::{
     cluster::{CLIENT_PORT, MemberName},
-    event::{RunState, observation::PathSeen},
-    logic::findings::{self, Diagnosis, Key, Variant, values},
+    logic::{
+        findings::{self, Diagnosis, Key, Variant, values},
+        run_view::RunView,
+        survey::observation::PathSeen,
+    },
 };
 
 /// Why a member cannot reach another. The run log has only its message.
@@ -54,7 +57,7 @@ impl fmt::Display for PathFault {
 }
 
 /// Reports the failed connections to members that are up.
-pub(super) fn check_paths(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis> {
+pub(super) fn check_paths(state: &RunView, measurements: &Measurements) -> Vec<Diagnosis> {
     let up = |name: &MemberName| state.node(name).is_some_and(|node| node.member.is_some());
     let paths: Vec<_> = state.nodes.iter().flat_map(|node| &node.paths).collect();
     let mut ungrouped: Vec<_> = paths
@@ -94,7 +97,7 @@ fn fault_of(path: &PathSeen, measurements: &Measurements) -> Option<PathFault> {
 }
 
 /// Whether every tested connection to and from the member `name` has failed.
-pub(super) fn is_isolated(state: &RunState, name: &MemberName) -> bool {
+pub(super) fn is_isolated(state: &RunView, name: &MemberName) -> bool {
     let paths = || state.nodes.iter().flat_map(|node| &node.paths);
     let all_fail = |end: fn(&PathSeen) -> &MemberName| {
         let mut faults =

@@ -5,7 +5,7 @@
 //! write. `etcdctl endpoint health` makes the same request.
 
 use crate::{
-    event::words::list,
+    base::words::list,
     logic::{
         findings::{Diagnosis, Key, found, values},
         survey::{MemberAnswer, member_answer::Stall},

@@ -9,8 +9,8 @@ use std::net::IpAddr;
 
 use super::{Histogram, gauge, whole};
 use crate::{
+    base::words::list,
     cluster::{MemberId, MemberName},
-    event::words::list,
     logic::{
         findings::{Diagnosis, Key, found, journal, values},
         script::Script,

@@ -4,16 +4,16 @@ use serde_json::Value;
 
 use super::*;
 use crate::{
-    cluster::{Address, ClusterId, EtcdVersion, MemberId},
-    event::{
-        Intent, MemberPlan, Observation, RunEvent, RunStarted, RunState, Severity, Step,
-        observation::PathSeen,
-    },
+    cluster::{Address, ClusterId, EtcdVersion, MemberId, MemberPlan},
     logic::{
-        findings::Diagnosis,
+        findings::{Diagnosis, Severity},
         plan::Access,
+        record::{Event, Intent, Observation, Record, RunStarted},
+        run_view::RunView,
+        script::Step,
         survey::{
             MemberAnswer,
+            observation::PathSeen,
             response::{self, AlarmResponse, RangeResponse, StatusResponse},
         },
     },
@@ -124,7 +124,7 @@ fn parses_the_backend_quota() {
 }
 
 /// Builds the run state from the five sample members, applying `change` to each response.
-fn state(change: impl Fn(usize, &mut MemberAnswer)) -> RunState {
+fn state(change: impl Fn(usize, &mut MemberAnswer)) -> RunView {
     let sample = sample_33();
     let mut plans = Vec::new();
     for known in &sample.members {
@@ -137,20 +137,14 @@ fn state(change: impl Fn(usize, &mut MemberAnswer)) -> RunState {
     }
 
     let started = RunStarted {
-        format: 1,
-        quorate: "0".to_owned(),
-        at: "2026-11-22T12:00:00Z".to_owned(),
-        intent: Intent::Check,
         practice: true,
         cluster: "icc-etcd".parse().unwrap(),
         cluster_id: sample.cluster,
-        token: None,
-        members: plans.clone(),
         steps: vec![Step::Verify],
-        frame: String::new(),
+        ..RunStarted::sample(Intent::Check, &plans)
     };
-    let mut state = RunState::default();
-    state.apply(0, &RunEvent::RunStarted(started));
+    let mut state = RunView::default();
+    state.apply(&Record::new(0, Event::RunStarted(Box::new(started))));
 
     for (index, plan) in plans.iter().enumerate() {
         let mut seen = MemberAnswer {
@@ -161,7 +155,7 @@ fn state(change: impl Fn(usize, &mut MemberAnswer)) -> RunState {
         };
         change(index, &mut seen);
         if seen.term.is_some() {
-            state.apply(1, &RunEvent::Seen { what: Observation::Member(seen) });
+            state.apply(&Record::new(1, Event::Seen { what: Observation::Member(seen) }));
         }
     }
     state
@@ -306,7 +300,7 @@ fn a_learner_needs_no_quorum_to_be_up() {
     assert_eq!(findings_of(&state(learner)), []);
 }
 
-fn findings_of(state: &RunState) -> Vec<Diagnosis> {
+fn findings_of(state: &RunView) -> Vec<Diagnosis> {
     findings(state, &measurement::Measurements::new())
 }
 
@@ -318,7 +312,7 @@ fn path_headlines(broken: impl Fn(usize, usize) -> Option<PathFault>) -> Vec<Str
 
 /// The events have no usable message, so only the measurements can tell the faults apart.
 fn path_findings(
-    mut state: RunState,
+    mut state: RunView,
     broken: impl Fn(usize, usize) -> Option<PathFault>,
 ) -> Vec<Diagnosis> {
     let plans: Vec<_> = state.nodes.iter().map(|node| node.plan.clone()).collect();
@@ -332,7 +326,7 @@ fn path_findings(
                 fault: broken(a, b).map(|_| "reworded".to_owned()),
                 took_us: 0,
             });
-            state.apply(2, &RunEvent::Seen { what });
+            state.apply(&Record::new(2, Event::Seen { what }));
             let faults = &mut measurements.entry(from.name.clone()).or_default().path_faults;
             faults.extend(broken(a, b).map(|fault| (to.name.clone(), fault)));
         }

@@ -1,6 +1,6 @@
 //! Decides how a run has ended.
 
-use crate::event::{Ended, Intent, StepOutcome};
+use crate::logic::record::{Ended, Intent, StepOutcome};
 
 /// The facts that decide a run's verdict.
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]

@@ -10,8 +10,10 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::Step,
-    logic::record::syllabus::{RequiredExercise, Requirements},
+    logic::{
+        record::syllabus::{RequiredExercise, Requirements},
+        script::Step,
+    },
 };
 
 /// The longest machine name, in characters, that fits into the member table at 80 columns.

@@ -3,7 +3,7 @@
 use itertools::Itertools;
 
 use super::{CourseError, CourseFiles, Location, files::QUESTIONS};
-use crate::{event::Step, logic::record::syllabus::ReportQuestion};
+use crate::logic::{record::syllabus::ReportQuestion, script::Step};
 
 /// Text before the first step's heading is for the teacher, and is skipped.
 pub(super) fn read(files: &CourseFiles) -> Result<Vec<ReportQuestion>, CourseError> {

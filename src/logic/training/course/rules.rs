@@ -8,9 +8,9 @@ use super::{
     source::TomlFile,
     texts,
 };
-use crate::{
-    event::Step,
-    logic::training::{
+use crate::logic::{
+    script::Step,
+    training::{
         exercise::Exercise,
         predictions::{Question, Source, Watch},
     },

@@ -4,9 +4,8 @@
 use super::ShellUser;
 use crate::{
     cluster::{Cluster, ClusterId},
-    event::Step,
     logic::{
-        script::{Script, ScriptBuilder, Task, layout::ENV_FILE, task_name},
+        script::{Script, ScriptBuilder, Step, Task, layout::ENV_FILE, task_name},
         steps::{
             NodeContext,
             configure::{data_dir, env_file},

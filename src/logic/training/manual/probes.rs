@@ -3,17 +3,14 @@
 //! a mistake has to be told apart from a task that is not done yet.
 
 use super::ShellUser;
-use crate::{
-    event::Step,
-    logic::{
-        script::{
-            Script, ScriptBuilder, Task,
-            layout::{CA, CERT, KEY, PROFILE, quoted_data_dir},
-            task::OUTDATED,
-            task_name,
-        },
-        steps::{NodeContext, members, verify},
+use crate::logic::{
+    script::{
+        Script, ScriptBuilder, Step, Task,
+        layout::{CA, CERT, KEY, PROFILE, quoted_data_dir},
+        task::OUTDATED,
+        task_name,
     },
+    steps::{NodeContext, members, verify},
 };
 
 /// Defines `package_etcd_runs`.

@@ -3,9 +3,8 @@
 use super::{ShellUser, early_start};
 use crate::{
     cluster::Digest,
-    event::Step,
     logic::{
-        script::{Script, ScriptBuilder, Task, here_doc, layout::ENV_FILE, task_name},
+        script::{Script, ScriptBuilder, Step, Task, here_doc, layout::ENV_FILE, task_name},
         steps::{NodeContext, configure::env_file},
         survey::settings::READ_SETTINGS,
     },

@@ -4,9 +4,8 @@
 use super::ShellUser;
 use crate::{
     cluster::Digest,
-    event::Step,
     logic::{
-        script::{LocalFile, Script, ScriptBuilder, Task, here_doc, layout, task_name},
+        script::{LocalFile, Script, ScriptBuilder, Step, Task, here_doc, layout, task_name},
         steps::{NodeContext, NodeFiles, private_keys},
     },
 };

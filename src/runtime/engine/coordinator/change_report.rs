@@ -2,31 +2,25 @@
 
 use crate::{
     cluster::{Cluster, MemberName},
-    event::{Observation, RunEvent},
     logic::{
         plan::{Change, ChangeKind, MemberEntry, formatter::PlanFormatter},
         reconcile::Assessment,
         record::{
-            Detail, Entry,
+            Event, Observation,
             change::{PlannedChange, Voter, VoterStatus},
         },
     },
 };
 
-/// The report, with the public events that programs for version 0.2 read: one for each voter, and
-/// then the changes as sentences.
-pub(super) fn entries(remaining: Vec<PlannedChange>, voters: Vec<Voter>) -> Vec<Entry> {
-    let mut entries: Vec<_> = voters.iter().map(quorum_entry).collect();
-    let what =
-        Observation::Changes { changes: remaining.iter().map(PlannedChange::exact).collect() };
-    entries.push(Entry::new(RunEvent::Seen { what }, Detail::Changes { remaining, voters }));
-    entries
-}
-
-fn quorum_entry(Voter { name, status }: &Voter) -> Entry {
-    let answers = *status != VoterStatus::Down;
-    let decided = *status == VoterStatus::Serving;
-    RunEvent::Seen { what: Observation::Quorum { node: name.clone(), answers, decided } }.into()
+/// The voters, and then the changes. A reviewed change that is in neither list was not needed.
+pub(super) fn events(
+    voters: Vec<Voter>,
+    remaining: Vec<PlannedChange>,
+    finished: Vec<usize>,
+) -> [Event; 2] {
+    let sentences = remaining.iter().map(PlannedChange::exact).collect();
+    [Observation::Voters { voters }, Observation::Changes { sentences, remaining, finished }]
+        .map(|what| Event::Seen { what })
 }
 
 /// The voting members, in the order of the cluster file.
@@ -108,6 +102,12 @@ pub(super) fn remaining(
             .unwrap_or_else(|| add_to_review(cluster, reviewed, change))
     });
     current.into_iter().chain(open.into_iter().map(|(_, change)| change)).collect()
+}
+
+/// The serial numbers of the `finished` changes.
+pub(super) fn serials(reviewed: &[(Change, PlannedChange)], finished: &[Change]) -> Vec<usize> {
+    let mut open = reviewed.to_vec();
+    finished.iter().filter_map(|change| Some(take_description(&mut open, change)?.serial)).collect()
 }
 
 /// Removes the first match for `change` from `open`, and returns its description.

@@ -5,8 +5,10 @@ use std::time::{Duration, Instant};
 use super::Coordinator;
 use crate::{
     cluster::MemberName,
-    event::{RunEvent, Step},
-    logic::record::{Detail, Entry, guidance::ManualMode},
+    logic::{
+        record::{Event, guidance::ManualMode},
+        script::Step,
+    },
     runtime::engine::{
         command::RunCommand,
         scheduler::{by_hand, pause::ChangeLimit},
@@ -52,13 +54,13 @@ impl Coordinator {
             RunCommand::Unwatch => self.run.end_manual_steps(),
             RunCommand::Undo { node, step } => self.undo(node, step),
             RunCommand::RecordHint { node, task, hint } => {
-                self.emit(RunEvent::Hinted { node, task, hint });
+                self.emit(Event::Hinted { node, task, hint });
             }
             RunCommand::Retry(node) => self.retry(node, None),
             RunCommand::Remedy { node, remedy } => self.retry(node, Some(remedy)),
-            RunCommand::Bookmark(text) => self.emit(RunEvent::Marked { text }),
+            RunCommand::Bookmark(text) => self.emit(Event::Marked { text }),
             RunCommand::RecordView(view) => {
-                self.emit(Entry::new(RunEvent::Looked(view), Detail::ChapterView));
+                self.emit(Event::Looked(view));
             }
             RunCommand::Record(events) => self.emit_all(events),
             RunCommand::Drill(step) => self.drill(step),
@@ -108,7 +110,7 @@ impl Coordinator {
         if self.run.begin_undo(&self.config, &node, step) {
             self.emit_approval();
             self.next_check.get_or_insert_with(Instant::now);
-            self.emit(RunEvent::UndoStarted { node, step });
+            self.emit(Event::UndoStarted { node, step });
         }
     }
 
@@ -122,8 +124,8 @@ impl Coordinator {
 
     /// Emits the user's approval to change machines, at most once.
     pub(super) fn emit_approval(&mut self) {
-        if !self.state.went {
-            self.emit(RunEvent::Went);
+        if !self.state.is_confirmed() {
+            self.emit(Event::Went);
         }
     }
 }

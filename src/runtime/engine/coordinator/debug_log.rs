@@ -8,10 +8,10 @@ use tracing::{Level, debug, field, info};
 
 use crate::{
     cluster::{Cluster, EtcdVersion, MemberId},
-    event::{Intent, RunEvent},
     logic::{
         plan::{Change, MemberEntry, NodeIndex, Observed, Plan, Reason, Round, Unit},
         reconcile::Assessment,
+        record::{Event, Intent},
         steps::{Consents, Operation},
     },
     runtime::engine::config::RunConfig,
@@ -274,22 +274,22 @@ pub(super) fn log_request(config: &RunConfig) {
 }
 
 /// Logs the events that change the course of a run.
-pub(super) fn log_event(event: &RunEvent) {
+pub(super) fn log_event(event: &Event) {
     match event {
-        RunEvent::Found { finding } => info!(
+        Event::Found { finding } => info!(
             id = %finding.id,
             severity = ?finding.severity,
             node = finding.node.as_ref().map(field::display),
             "run: finding"
         ),
-        RunEvent::Went => info!("run: approved"),
-        RunEvent::Lost { node, again, .. } => {
+        Event::Went => info!("run: approved"),
+        Event::Lost { node, again, .. } => {
             info!(%node, will_retry = again, "run: connection lost");
         }
-        RunEvent::Retried { node, .. } => info!(%node, "run: retry"),
-        RunEvent::StopAsked { at_once } => info!(at_once, "run: stop requested"),
-        RunEvent::Judged { ended } => info!(verdict = ?ended, "run: verdict"),
-        RunEvent::RunEnded { ended } => info!(verdict = ?ended, "run: ended"),
+        Event::Retried { node, .. } => info!(%node, "run: retry"),
+        Event::StopAsked { at_once, .. } => info!(at_once, "run: stop requested"),
+        Event::Judged { ended, .. } => info!(verdict = ?ended, "run: verdict"),
+        Event::RunEnded { ended, .. } => info!(verdict = ?ended, "run: ended"),
         _ => {}
     }
 }

@@ -3,12 +3,11 @@
 use super::{Coordinator, StopRequest};
 use crate::{
     cluster::MemberName,
-    event::Intent,
     logic::{
         diagnose::case::{Case, failed_task, needs_evidence},
         findings::{Diagnosis, Findings, Key, LostQuorum, Occasion, Source, Verdict, decide},
         plan::Reason,
-        record::{Detail, Entry},
+        record::{Event, Intent},
     },
     runtime::engine::{evaluate::Overview, job::Job},
 };
@@ -37,9 +36,10 @@ impl Coordinator {
     }
 
     /// Whether `entry` is a worker's finding that an earlier one explains.
-    pub(super) fn is_explained(&self, entry: &Entry) -> bool {
-        let Some(Detail::Diagnosis(found)) = entry.detail.as_deref() else { return false };
-        decide([found.clone()], Occasion::Step { reported: &self.state.diagnoses() }).is_empty()
+    pub(super) fn is_explained(&self, entry: &Event) -> bool {
+        let Event::Found { finding } = entry else { return false };
+        decide([finding.diagnosis.clone()], Occasion::Step { reported: &self.state.diagnoses() })
+            .is_empty()
     }
 
     /// A member's machine that cannot be reached may be gone for good.

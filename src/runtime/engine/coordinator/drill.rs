@@ -8,8 +8,9 @@ use std::{
 use super::Coordinator;
 use crate::{
     cluster::{MemberName, releases},
-    event::{Ended, Intent, RunEvent, Step, TaskOutcome, drill::Drilled},
     logic::{
+        record::{Ended, Event, Intent, TaskOutcome, drill::Drilled},
+        script::Step,
         steps::verify,
         training::drill::{self, StopPermission, may_stop},
     },
@@ -90,7 +91,7 @@ impl Coordinator {
     }
 
     fn emit_drill_event(&mut self, event: Drilled) {
-        self.emit(RunEvent::Drill { what: event });
+        self.emit(Event::Drill { what: event });
     }
 
     fn stop_member(&mut self, node: &MemberName, typed: Option<&str>) -> Result<(), String> {
@@ -147,7 +148,7 @@ impl Coordinator {
 
         for member in self.config.cluster.members.clone() {
             let tasks = vec![drill::stop().plan(), drill::start().plan()];
-            self.emit(RunEvent::Planned { node: member.name, step: Step::Drill, tasks });
+            self.emit(Event::planned(member.name, Step::Drill, tasks));
         }
 
         let clients = Clients::start(&self.config, version, node, connector, inbox)
@@ -399,10 +400,9 @@ mod tests {
     use super::*;
     use crate::{
         cluster::Member,
-        event::drill::Pulse,
         logic::{
             findings::{Key, found, values},
-            record::{Entry, Record},
+            record::{Event, Record, drill::Pulse},
         },
         runtime::{
             engine::{
@@ -451,7 +451,7 @@ mod tests {
         coordinator.handle_drill_result(&nodes[0], &result);
         let starting = || -> Vec<_> {
             let started = |record: Record| match record.event {
-                RunEvent::Drill { what: Drilled::Starting { node } } => Some(node),
+                Event::Drill { what: Drilled::Starting { node } } => Some(node),
                 _ => None,
             };
             emitted.try_iter().filter_map(started).collect()
@@ -473,16 +473,13 @@ mod tests {
 
         coordinator.drill(DrillStep::Stop { node, typed: None });
         let message = reported.iter().find_map(|report| match report {
-            Message::Event(Entry {
-                event: RunEvent::Drill { what: Drilled::Failed { says } },
-                ..
-            }) => Some(says),
+            Message::Event(Event::Drill { what: Drilled::Failed { says } }) => Some(says),
             _ => None,
         });
         assert!(message.unwrap().contains("cannot connect to icc-etcd-"));
 
         coordinator.drill(DrillStep::End);
-        let over = |event| matches!(event, RunEvent::Drill { what: Drilled::Ended });
+        let over = |event| matches!(event, Event::Drill { what: Drilled::Ended });
         assert!(emitted.try_iter().any(|record| over(record.event)));
         assert!(coordinator.drill.is_none());
     }

@@ -7,7 +7,7 @@ use std::{
 
 use crate::{
     cluster::MemberName,
-    event::{RunEvent, TaskId},
+    logic::{record::Event, script::TaskId},
 };
 
 const BATCH_INTERVAL: Duration = Duration::from_millis(33);
@@ -34,24 +34,24 @@ impl OutputBatcher {
         self.0.values().map(|batch| batch.due).min()
     }
 
-    pub(super) fn take_due(&mut self, now: Instant) -> Vec<RunEvent> {
+    pub(super) fn take_due(&mut self, now: Instant) -> Vec<Event> {
         self.0.extract_if(.., |_, batch| batch.due <= now).map(event).collect()
     }
 
     /// Flushes a node's remaining output when its task ends.
-    pub(super) fn flush(&mut self, node: &MemberName) -> Option<RunEvent> {
+    pub(super) fn flush(&mut self, node: &MemberName) -> Option<Event> {
         self.0.remove_entry(node).map(event)
     }
 }
 
-fn event((node, Batch { task, lines, .. }): (MemberName, Batch)) -> RunEvent {
-    RunEvent::Output { node, task, lines, left_out: 0 }
+fn event((node, Batch { task, lines, .. }): (MemberName, Batch)) -> Event {
+    Event::Output { node, task, lines, left_out: 0 }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::event::Step;
+    use crate::logic::script::Step;
 
     #[test]
     fn lines_wait_until_their_batch_is_due() {
@@ -64,7 +64,7 @@ mod tests {
         }
         assert!(outputs.take_due(start).is_empty());
         let due = outputs.take_due(start + BATCH_INTERVAL);
-        assert!(matches!(due.as_slice(), [RunEvent::Output { lines, .. }] if lines == &["a", "b"]));
+        assert!(matches!(due.as_slice(), [Event::Output { lines, .. }] if lines == &["a", "b"]));
         assert_eq!((outputs.next_deadline(), outputs.flush(&node)), (None, None));
     }
 }

@@ -4,12 +4,11 @@ use std::{io, path::Path, time::Duration};
 
 use super::{Coordinator, change_report, debug_log::Outcome};
 use crate::{
-    event::{Ended, Intent, Observation, RunEvent},
     logic::{
         findings::{Diagnosis, Key, found, values},
         plan::{Change, ChangeKind, Decision, Reason, Reconciler, Scope},
         reconcile::{self, Advice, Approval, KnownCluster},
-        record::{Detail, Entry, change::clauses, guidance::PausedChange},
+        record::{Ended, Event, Intent, Observation, change::clauses, guidance::PausedChange},
         script::quote,
         survey::{MemberAnswer, records::FileVersion},
         training::manual,
@@ -55,7 +54,7 @@ impl Coordinator {
             self.run.share_assessment(&overview.assessment);
         }
         if let Some(what) = evaluate::existing_cluster(&self.config, &overview) {
-            self.emit(RunEvent::Seen { what });
+            self.emit(Event::Seen { what });
         }
         Some(overview)
     }
@@ -152,7 +151,7 @@ impl Coordinator {
     /// Begins the next survey or round if all nodes are idle. False if there is none.
     pub(super) fn next_round(&mut self) -> bool {
         let is_busy = self.is_any_node_busy();
-        if !self.run.is_changing() || is_busy || self.run.stopping || !self.state.went {
+        if !self.run.is_changing() || is_busy || self.run.stopping || !self.state.is_confirmed() {
             return false;
         }
         if self.run.is_before_change || self.run.is_in_manual_round() || self.run.lost_lock_race() {
@@ -284,7 +283,7 @@ impl Coordinator {
         let pause = if self.config.keep_open { self.run.pause() } else { None };
         if pause != self.pause {
             self.pause.clone_from(&pause);
-            self.emit(Entry::new(RunEvent::Unknown, Detail::Paused { pause }));
+            self.emit(Event::Paused { pause });
         }
     }
 
@@ -314,7 +313,8 @@ impl Coordinator {
         }
 
         let voters = change_report::voters(cluster, &overview.assessment);
-        self.emit_all(change_report::entries(remaining, voters));
+        let finished = change_report::serials(&self.reviewed, reconciler.finished());
+        self.emit_all(change_report::events(voters, remaining, finished));
     }
 
     pub(super) fn stop_changes(&mut self, overview: &Overview, reason: Reason) {
@@ -352,9 +352,9 @@ impl Coordinator {
     }
 
     /// Writes `cluster.lock` once a member has been verified, and removes it after a reset.
-    pub(super) fn update_lock(&mut self, event: &RunEvent) {
+    pub(super) fn update_lock(&mut self, event: &Event) {
         match (event, self.config.intent, &self.overview) {
-            (RunEvent::Seen { what: Observation::Member(seen) }, Intent::Up, Some(overview))
+            (Event::Seen { what: Observation::Member(seen) }, Intent::Up, Some(overview))
                 if seen.serves_reads
                     && !seen.members.is_empty()
                     && overview.assessment.observed.restore.is_none()
@@ -363,12 +363,14 @@ impl Coordinator {
                 self.write_lock(Some(known_cluster(seen, overview, &self.config)));
             }
             (
-                RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well },
+                Event::Judged { ended: Ended::Well, .. }
+                | Event::RunEnded { ended: Ended::Well, .. },
                 Intent::Reset,
                 _,
             ) => self.write_lock(None),
             (
-                RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well },
+                Event::Judged { ended: Ended::Well, .. }
+                | Event::RunEnded { ended: Ended::Well, .. },
                 Intent::Up,
                 _,
             ) => self.release_former_cas(),

@@ -3,8 +3,12 @@
 use super::Coordinator;
 use crate::{
     cluster::MemberName,
-    event::{Finding, Remedy, RunEvent},
-    logic::{diagnose::compare_nodes, findings::FindingId, steps::install::peer_copy::MissingItem},
+    logic::{
+        diagnose::compare_nodes,
+        findings::{Finding, FindingId},
+        record::Event,
+        steps::install::{peer_copy::MissingItem, remedy::Remedy},
+    },
 };
 
 impl Coordinator {
@@ -32,7 +36,7 @@ impl Coordinator {
 
     pub(super) fn report_differences(&mut self, node: MemberName, ruled_out: Vec<String>) {
         let unlike = compare_nodes::differences(&self.surveyed, &node);
-        self.emit(RunEvent::Compared { node, unlike, ruled_out });
+        self.emit(Event::Compared { node, unlike, ruled_out });
     }
 
     /// Retries a failed node, applying the remedy if the user accepted one.
@@ -46,7 +50,7 @@ impl Coordinator {
             if self.run.is_changing() || !self.run.preflight_passed() {
                 self.overview = None;
             }
-            self.emit(RunEvent::Retried { node, with });
+            self.emit(Event::Retried { node, with });
         }
     }
 }

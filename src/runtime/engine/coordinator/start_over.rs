@@ -2,10 +2,11 @@
 
 use super::{Coordinator, debug_log::Outcome};
 use crate::{
-    event::{RunEvent, Step},
     logic::{
         plan::{ChangeKind, Decision, Plan, Reason, Reconciler},
         reconcile,
+        record::Event,
+        script::Step,
     },
     runtime::engine::{
         evaluate::Overview,
@@ -27,7 +28,7 @@ impl Coordinator {
         let Some(Overview { surveys, plan, assessment, .. }) = &self.overview else { return };
         let is_waiting = self.config.applies_file()
             && matches!(self.run.phase, Phase::Steps)
-            && !self.state.went
+            && !self.state.is_confirmed()
             && self.run.nodes.values().all(|node| node.step == Step::Preflight);
         let mut nodes = surveys.values().map(|node| &node.facts);
 
@@ -83,7 +84,7 @@ impl Coordinator {
         self.run.begin_steps(Phase::Steps);
         // In guided mode, the user has allowed none of the steps yet.
         if self.waits_for_user() {
-            self.emit(RunEvent::Ready);
+            self.emit(Event::Ready);
         }
     }
 }

@@ -3,9 +3,9 @@
 use std::{sync::Arc, thread};
 
 use super::Coordinator;
-use crate::{
-    event::{Ended, Intent},
-    logic::findings::{Occasion, decide},
+use crate::logic::{
+    findings::{Occasion, decide},
+    record::{Ended, Intent},
 };
 
 impl Coordinator {

@@ -2,8 +2,7 @@
 
 use super::Coordinator;
 use crate::{
-    event::{RunEvent, Step},
-    logic::record::{Detail, Entry},
+    logic::{record::Event, script::Step},
     runtime::engine::scheduler::progress::Phase,
 };
 
@@ -19,8 +18,8 @@ pub(super) enum StopRequest {
 impl Coordinator {
     pub(super) fn ask_to_stop(&mut self, at_once: bool) {
         self.request_stop(at_once);
-        let detail = (self.stop == StopRequest::Pending).then(|| Box::new(Detail::FinishingFirst));
-        self.emit(Entry { event: RunEvent::StopAsked { at_once }, detail });
+        let finishes_first = self.stop == StopRequest::Pending;
+        self.emit(Event::StopAsked { at_once, finishes_first });
     }
 
     pub(super) fn request_stop(&mut self, at_once: bool) {
@@ -45,7 +44,7 @@ impl Coordinator {
     fn can_stop(&self) -> bool {
         let is_in_shell = || self.run.is_changing_by_hand() && self.run.is_watched();
         match (&self.run.phase, &self.reconciler) {
-            _ if !self.config.is_mutating() || !self.state.went => true,
+            _ if !self.config.is_mutating() || !self.state.is_confirmed() => true,
             // A student continues later, and would lose the exercise if quorate finished it.
             _ if self.config.policy.allows_manual_changes
                 && (self.pause.is_some() || is_in_shell()) =>

@@ -5,19 +5,19 @@ use std::mem;
 use super::Coordinator;
 use crate::{
     cluster::MemberName,
-    event::state::Link,
     logic::{
         findings::{Diagnosis, Key},
-        record::{Detail, Entry},
+        record::Event,
+        run_view::node::Link,
     },
 };
 
 impl Coordinator {
     /// Emits an event from another thread, unless it has to wait for [`Self::report_unreached`].
-    pub(super) fn forward_or_hold(&mut self, entry: Entry) {
-        match entry.detail.as_deref() {
-            Some(Detail::Diagnosis(found)) if is_unanswered(found) => {
-                self.unreached.push(found.clone());
+    pub(super) fn forward_or_hold(&mut self, entry: Event) {
+        match entry {
+            Event::Found { finding } if is_unanswered(&finding.diagnosis) => {
+                self.unreached.push(finding.diagnosis);
                 self.report_unreached();
             }
             _ => self.forward_event(entry),

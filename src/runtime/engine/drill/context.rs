@@ -11,11 +11,13 @@ use std::{
 
 use crate::{
     cluster::{EtcdVersion, Member, MemberName},
-    event::{
-        RunEvent,
-        drill::{Drilled, Pulse},
+    logic::{
+        record::{
+            Event,
+            drill::{Drilled, Pulse},
+        },
+        survey::endpoint::Port,
     },
-    logic::survey::endpoint::Port,
     runtime::{
         engine::{
             config::RunConfig,
@@ -77,7 +79,7 @@ impl ClientContext {
 
     pub(super) fn emit(&self, event: Drilled) {
         // The channel closes only during shutdown.
-        let _ = self.reports.send(Message::Event(RunEvent::Drill { what: event }.into()));
+        let _ = self.reports.send(Message::Event(Event::Drill { what: event }.into()));
     }
 
     pub(super) fn finishing(&self) -> Option<MemberName> {

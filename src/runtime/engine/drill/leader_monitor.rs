@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use super::context::{ClientContext, REQUEST_INTERVAL, connect};
 use crate::{
     cluster::{Member, MemberId, MemberName},
-    event::drill::Drilled,
-    logic::{steps::verify, survey::response::StatusResponse},
+    logic::{record::drill::Drilled, steps::verify, survey::response::StatusResponse},
     runtime::{
         engine::etcd::{connection::post, identity::TlsIdentity},
         ssh::{Host, HostError},

@@ -11,8 +11,7 @@ use serde::de::IgnoredAny;
 use super::context::{ClientContext, REQUEST_INTERVAL, connect};
 use crate::{
     cluster::{Member, MemberName},
-    event::drill::Drilled,
-    logic::training::drill,
+    logic::{record::drill::Drilled, training::drill},
     runtime::{
         engine::etcd::{
             connection::{EtcdConnection, post},

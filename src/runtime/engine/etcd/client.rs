@@ -16,7 +16,6 @@ use crate::{
         EtcdVersion, Member, MemberName,
         releases::{self, Feature},
     },
-    event::observation::KnownMember,
     logic::{
         plan::Access,
         steps::verify::{
@@ -28,6 +27,7 @@ use crate::{
             Facts, MemberAnswer,
             endpoint::{Endpoint, Port},
             member_answer::Stall,
+            observation::KnownMember,
             process::{self, Process},
             response::{
                 AlarmResponse, DataHash, HashKvResponse, ListedMember, MemberListResponse,

@@ -12,10 +12,12 @@ use openssl::{error::ErrorStack, x509::X509};
 use super::{connection::EtcdConnection, error::RequestError};
 use crate::{
     cluster::{Member, MemberName},
-    event::observation::KnownMember,
     logic::{
         script::layout::{CERT, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY},
-        survey::endpoint::{Endpoint, Port, is_all_plain},
+        survey::{
+            endpoint::{Endpoint, Port, is_all_plain},
+            observation::KnownMember,
+        },
     },
     runtime::{
         engine::vault::Vault,

@@ -13,8 +13,10 @@ use std::{
 use super::identity::TlsIdentity;
 use crate::{
     cluster::{Member, MemberName},
-    event::{Observation, RunEvent},
-    logic::survey::endpoint::Port,
+    logic::{
+        record::{Event, Observation},
+        survey::endpoint::Port,
+    },
     runtime::{
         engine::{config::RunConfig, connector::Connector, message::Message},
         ssh::{Cancel, Host},
@@ -72,7 +74,7 @@ fn poll_members(
             }
             let (answers, decided) = state;
             let observation = Observation::Quorum { node: member.name.clone(), answers, decided };
-            if reports.send(Message::Event(RunEvent::Seen { what: observation }.into())).is_err() {
+            if reports.send(Message::Event(Event::Seen { what: observation }.into())).is_err() {
                 return;
             }
         }

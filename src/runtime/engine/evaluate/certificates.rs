@@ -8,9 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools;
 
 use crate::{
-    base::units::{TimeStyle, utc_time},
+    base::{
+        units::{TimeStyle, utc_time},
+        words::all,
+    },
     cluster::{Member, MemberName},
-    event::words::all,
     logic::{
         findings::{Diagnosis, Key, Variant, found, values, warning},
         steps::{NodeContext, SurveyedNode, preflight::network},

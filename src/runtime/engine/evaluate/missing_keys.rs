@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{
+    base::words::list,
     cluster::MemberName,
-    event::words::list,
     logic::{
         findings::{Diagnosis, Key, found, values},
         steps::SurveyedNode,

@@ -2,7 +2,7 @@
 
 use super::{Overview, local_faults};
 use crate::{
-    event::words::list,
+    base::words::list,
     logic::{
         findings::{Diagnosis, FindingId, Key, found, values},
         plan::{ChangeKind, Scope},

@@ -6,10 +6,10 @@ use std::{cell::RefCell, path::Path};
 use crate::{
     base::bolt::{Database, Source},
     cluster::EtcdVersion,
-    event::observation::KnownMember,
     logic::survey::{
         authentication::Authentication,
         database_blocks::{self, BLOCK_BYTES, Blocks},
+        observation::KnownMember,
         service,
     },
     runtime::{engine::exec::run_one, ssh::Host},

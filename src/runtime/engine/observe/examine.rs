@@ -8,11 +8,11 @@ use std::{
 use super::{database, restriction, service, tls};
 use crate::{
     cluster::{Cluster, Member, MemberName},
-    event::{Intent, TaskId},
     logic::{
         plan::Rules,
         reconcile::{self, KnownCluster, start_over},
-        script::{Task, task_name},
+        record::Intent,
+        script::{Task, TaskId, task_name},
         side_ports,
         steps::{NodeContext, NodeFiles, NodeInputs, Operation, SurveyedNode},
         survey::{
@@ -331,7 +331,7 @@ fn check_metrics_ports(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{event::Step, logic::script::Script};
+    use crate::logic::script::{Script, Step};
 
     #[test]
     fn promise_1_a_probe_is_skipped_whole_only_right_after_the_survey_and_says_so() {

@@ -4,13 +4,15 @@ use std::path::Path;
 
 use super::database;
 use crate::{
-    event::observation::KnownMember,
-    logic::diagnose::evidence,
-    logic::survey::{
-        Answer, Facts,
-        attempt::{self, Attempt},
-        peer_ports,
-        service::{self, HiddenData, Service},
+    logic::{
+        diagnose::evidence,
+        survey::{
+            Answer, Facts,
+            attempt::{self, Attempt},
+            observation::KnownMember,
+            peer_ports,
+            service::{self, HiddenData, Service},
+        },
     },
     runtime::{
         engine::exec::run_one,

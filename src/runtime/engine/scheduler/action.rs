@@ -2,7 +2,7 @@
 
 use super::by_hand::ManualAction;
 use crate::{
-    event::{Step, StepOutcome},
+    logic::{record::StepOutcome, script::Step},
     runtime::engine::job::Job,
 };
 

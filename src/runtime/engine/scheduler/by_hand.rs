@@ -12,11 +12,10 @@ pub(super) use self::{
 use super::progress::{NodeProgress, RunProgress};
 use crate::{
     cluster::MemberName,
-    event::{By, Step, StepOutcome},
     logic::{
-        record::{Entry, guidance::ManualMode},
+        record::{By, Event, StepOutcome, guidance::ManualMode},
         run_view::RunView,
-        script::Task,
+        script::{Step, Task},
     },
     runtime::engine::config::RunConfig,
 };
@@ -96,7 +95,7 @@ impl RunProgress {
         view: &RunView,
         node: &MemberName,
         action: ManualAction,
-    ) -> Vec<Entry> {
+    ) -> Vec<Event> {
         match action {
             ManualAction::Begin(step) => self.begin_manual_step(config, node, step),
             ManualAction::Follow(step) => self.follow(config, node, step),

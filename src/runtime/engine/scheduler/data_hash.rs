@@ -5,8 +5,10 @@ use std::time::Duration;
 use super::progress::RunProgress;
 use crate::{
     cluster::MemberName,
-    event::Intent,
-    logic::survey::{Facts, MemberAnswer, inspect::read_timeout},
+    logic::{
+        record::Intent,
+        survey::{Facts, MemberAnswer, inspect::read_timeout},
+    },
     runtime::engine::config::RunConfig,
 };
 

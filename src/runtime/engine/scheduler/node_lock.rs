@@ -9,8 +9,10 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::StepOutcome,
-    logic::{findings::Diagnosis, record::Entry},
+    logic::{
+        findings::Diagnosis,
+        record::{Event, StepOutcome},
+    },
     runtime::engine::{
         config::RunConfig,
         job::{Job, JobResult},
@@ -111,7 +113,7 @@ impl RunProgress {
         &mut self,
         node: &MemberName,
         finding: Diagnosis,
-    ) -> Vec<Entry> {
+    ) -> Vec<Event> {
         let first = !self.has_lock_conflict();
         let ended = self.end_step(node, StepOutcome::Failed);
         if !first {

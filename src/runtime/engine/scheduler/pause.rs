@@ -3,10 +3,9 @@
 use super::progress::{NodeProgress, Phase, RunProgress, TaskStage};
 use crate::{
     cluster::MemberName,
-    event::Step,
     logic::{
         record::guidance::{Part, Pause, PausedChange},
-        script::{Task, task_name},
+        script::{Step, Task, task_name},
     },
 };
 

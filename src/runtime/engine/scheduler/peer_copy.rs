@@ -10,12 +10,14 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::{Remedy, RunEvent, StepOutcome},
     logic::{
-        record::Entry,
+        record::{Event, StepOutcome},
         steps::{
             SurveyedNode,
-            install::peer_copy::{MissingItem, PeerCopy},
+            install::{
+                peer_copy::{MissingItem, PeerCopy},
+                remedy::Remedy,
+            },
         },
         survey::Facts,
     },
@@ -42,13 +44,13 @@ impl RunProgress {
         recipient: &MemberName,
         missing: &MissingItem,
         copy: Option<(PeerCopy, Remedy)>,
-    ) -> Vec<Entry> {
+    ) -> Vec<Event> {
         let search = self.nodes.get_mut(recipient).and_then(|progress| progress.search(missing));
         let (Some(search), Some((copy, remedy))) = (search, copy) else {
             return Vec::new();
         };
         search.offered = Some((copy, remedy.clone()));
-        vec![RunEvent::Offered { node: recipient.clone(), remedy }.into()]
+        vec![Event::Offered { node: recipient.clone(), remedy }.into()]
     }
 
     /// Retries a failed node with the copy that the user accepted. Returns `false` if the offer is
@@ -80,7 +82,7 @@ impl RunProgress {
         &mut self,
         recipient: &MemberName,
         error: Option<String>,
-    ) -> Vec<Entry> {
+    ) -> Vec<Event> {
         let Some(progress) = self.nodes.get_mut(recipient) else { return Vec::new() };
         let Some(copy) = progress.peer_copies.pending.take() else { return Vec::new() };
         let Some(error) = error else { return Vec::new() };

@@ -14,19 +14,21 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::{By, Remedy, RunEvent, Step, StepOutcome, TaskOutcome},
     logic::{
         diagnose::evidence::Evidence,
         findings::{Key, found, values},
         reconcile::{Approval, Assessment, address::old_address, assigned_tasks},
-        record::{Detail, Entry, guidance::PausedChange},
-        script::{Task, task_name},
+        record::{By, Event, StepOutcome, TaskOutcome, guidance::PausedChange},
+        script::{Step, Task, task_name},
         steps::{
             Assignment, ExistingCluster, NodeContext, Role, SurveyedNode,
             configure::env_file::planned_settings,
             defaults::ClusterDefaults,
             firewall::FirewallPlan,
-            install::peer_copy::{MissingItem, PeerCopy},
+            install::{
+                peer_copy::{MissingItem, PeerCopy},
+                remedy::Remedy,
+            },
             setup_tasks,
             verify::measurement::Measurements,
         },
@@ -357,7 +359,7 @@ impl RunProgress {
         node: &MemberName,
         result: JobResult,
         took_ms: u64,
-    ) -> Vec<Entry> {
+    ) -> Vec<Event> {
         self.record_lock(config, node, &result);
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         progress.busy = false;
@@ -443,7 +445,7 @@ impl RunProgress {
     }
 
     /// Fails the step before its first task, if the node has changed since the review.
-    fn refuse_unreviewed_tasks(&mut self, node: &MemberName) -> Vec<Entry> {
+    fn refuse_unreviewed_tasks(&mut self, node: &MemberName) -> Vec<Event> {
         if self.round().is_none() {
             return Vec::new();
         }
@@ -458,7 +460,7 @@ impl RunProgress {
         }
 
         let finding = found(Key::NOT_REVIEWED, None, values!());
-        let finding = Entry::from(finding.with_evidence(evidence));
+        let finding = Event::from(finding.with_evidence(evidence));
         [finding].into_iter().chain(self.end_step(node, StepOutcome::Failed)).collect()
     }
 
@@ -478,7 +480,7 @@ impl RunProgress {
     }
 
     /// Builds the tasks of a node's current step.
-    pub fn plan_step(&mut self, config: &RunConfig, node: &MemberName) -> Vec<Entry> {
+    pub fn plan_step(&mut self, config: &RunConfig, node: &MemberName) -> Vec<Event> {
         let Some(step) = self.nodes.get(node).map(|progress| progress.step) else {
             return Vec::new();
         };
@@ -506,8 +508,7 @@ impl RunProgress {
             let shown = task.caption.as_ref().or(task.command.as_ref())?;
             Some((task.id.name.clone(), shown.clone()))
         };
-        let detail =
-            Detail::Tasks { commands: tasks.iter().filter_map(command).collect(), settings };
+        let commands = tasks.iter().filter_map(command).collect();
 
         let first = !progress.tasks.announced;
         let plans = tasks.iter().map(Task::plan).collect();
@@ -516,16 +517,18 @@ impl RunProgress {
         progress.tasks.stage = TaskStage::Planned;
 
         let node = node.clone();
-        let planned =
-            Entry::new(RunEvent::Planned { node: node.clone(), step, tasks: plans }, detail);
-        if first {
-            vec![RunEvent::StepStarted { node, step }.into(), planned]
-        } else {
-            vec![planned]
-        }
+        let planned = Event::Planned {
+            node: node.clone(),
+            step,
+            tasks: plans,
+            commands,
+            mode: None,
+            settings,
+        };
+        if first { vec![Event::StepStarted { node, step }.into(), planned] } else { vec![planned] }
     }
 
-    pub fn end_step(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<Entry> {
+    pub fn end_step(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<Event> {
         self.nodes.get_mut(node).map_or_default(|progress| progress.end_step(node, outcome))
     }
 
@@ -571,13 +574,13 @@ impl NodeProgress {
         node: &MemberName,
         reason: String,
         will_retry: bool,
-    ) -> Vec<Entry> {
+    ) -> Vec<Event> {
         // The user's shell survives a long outage, so its checklist has to as well.
         let will_retry = will_retry || self.is_manual();
         self.surveyed = None;
         self.given_up = !will_retry;
 
-        let lost = RunEvent::Lost { node: node.clone(), reason, again: will_retry };
+        let lost = Event::Lost { node: node.clone(), reason, again: will_retry };
         let mut events = vec![lost.into()];
         if !will_retry {
             events.extend(self.end_step(node, StepOutcome::Failed));
@@ -585,7 +588,7 @@ impl NodeProgress {
         events
     }
 
-    fn record_task_outcome(&mut self, node: &MemberName, outcome: &TaskOutcome) -> Vec<Entry> {
+    fn record_task_outcome(&mut self, node: &MemberName, outcome: &TaskOutcome) -> Vec<Event> {
         match outcome {
             TaskOutcome::Failed { .. } => return self.end_step(node, StepOutcome::Failed),
             TaskOutcome::Stopped => return self.end_step(node, StepOutcome::Stopped),
@@ -603,7 +606,7 @@ impl NodeProgress {
         Vec::new()
     }
 
-    pub(crate) fn end_step(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<Entry> {
+    pub(crate) fn end_step(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<Event> {
         let (outcome, by) = self.credit(outcome);
         self.end_step_by(node, outcome, by)
     }
@@ -613,7 +616,7 @@ impl NodeProgress {
         node: &MemberName,
         outcome: StepOutcome,
         by: By,
-    ) -> Vec<Entry> {
+    ) -> Vec<Event> {
         if self.ended.insert(self.step, outcome).is_some() {
             return Vec::new();
         }
@@ -622,7 +625,7 @@ impl NodeProgress {
         self.busy_ms = 0;
         self.tasks.todo.clear();
 
-        let ended = RunEvent::StepEnded { node: node.clone(), step, outcome, took_ms, by }.into();
+        let ended = Event::StepEnded { node: node.clone(), step, outcome, took_ms, by }.into();
         std::iter::once(ended).chain(self.keep_watching(node)).collect()
     }
 

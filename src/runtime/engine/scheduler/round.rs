@@ -8,8 +8,7 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::{Step, StepOutcome},
-    logic::steps::Assignment,
+    logic::{record::StepOutcome, script::Step, steps::Assignment},
     runtime::engine::{config::RunConfig, scheduler::progress::Phase},
 };
 

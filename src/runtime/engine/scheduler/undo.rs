@@ -7,10 +7,9 @@ use std::collections::VecDeque;
 use super::progress::{RunProgress, WriteCheck};
 use crate::{
     cluster::{MemberName, Release},
-    event::{RunEvent, Step, TaskOutcome},
     logic::{
-        record::Entry,
-        script::{Task, task_name},
+        record::{Event, TaskOutcome},
+        script::{Step, Task, task_name},
         steps::{NodeContext, SurveyedNode, setup_tasks},
         survey::Facts,
     },
@@ -69,7 +68,7 @@ impl RunProgress {
         config: &RunConfig,
         node: &MemberName,
         outcome: &TaskOutcome,
-    ) -> Vec<Entry> {
+    ) -> Vec<Event> {
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         let Some((step, undo)) = &mut progress.undo else { return Vec::new() };
         let step = *step;
@@ -94,6 +93,6 @@ impl RunProgress {
             self.run_until.insert(node.clone(), previous);
         }
         self.write_check = WriteCheck::Pending;
-        vec![RunEvent::StepUndone { node: node.clone(), step }.into()]
+        vec![Event::StepUndone { node: node.clone(), step }.into()]
     }
 }

@@ -16,13 +16,12 @@ use super::{
 };
 use crate::{
     cluster::{Cluster, Member, MemberName},
-    event::observation::KnownMember,
     logic::{
         script::Script,
         status::{Reach, Status, monitoring},
         status_checks::node_report::NodeReport,
         steps::verify,
-        survey::{MemberAnswer, endpoint::Port},
+        survey::{MemberAnswer, endpoint::Port, observation::KnownMember},
     },
     runtime::{
         engine::{

@@ -9,10 +9,11 @@ use std::{
 
 use crate::{
     cluster::{Member, MemberName, file::tests::lab},
-    event::{Ended, Intent, RunEvent, Step, StepOutcome, state::NodeState},
     logic::{
         machine_kind::MachineKind,
-        run_view::RunView,
+        record::{Ended, Event, Intent, StepOutcome},
+        run_view::{RunView, node::NodeState},
+        script::Step,
         steps::{NodeContext, NodeInputs, setup_tasks},
         survey::Facts,
         training::manual::{self, Assistance, ShellUser},
@@ -177,14 +178,14 @@ pub(crate) fn run(
     config: RunConfig,
     world: &Arc<FakeCluster>,
     behavior: Behavior,
-    mut react: impl FnMut(&RunEvent, &Sender<RunCommand>),
+    mut react: impl FnMut(&Event, &Sender<RunCommand>),
 ) -> (RunView, Ended) {
     let run = start(config, Arc::new(FakeConnector(behavior, Arc::clone(world)))).unwrap();
     let mut state = RunView::default();
     for record in &run.events {
         state.apply(&record);
         react(&record.event, &run.commands);
-        if let RunEvent::RunEnded { ended } = record.event {
+        if let Event::RunEnded { ended, .. } = record.event {
             run.join();
             return (state, ended);
         }

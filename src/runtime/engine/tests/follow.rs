@@ -39,13 +39,11 @@ fn each_step_is_credited_to_whoever_did_it_even_between_two_visits() {
         let mut checked = BTreeSet::new();
         let mut ended = 0;
         let (view, _) = run(config.clone(), &world, no_faults(), |event, commands| match event {
-            RunEvent::Ready => commands.send(RunCommand::Follow(name(1))).unwrap(),
-            RunEvent::Watched { node, .. }
-                if checked.insert(node.clone()) && checked.len() == 5 =>
-            {
+            Event::Ready => commands.send(RunCommand::Follow(name(1))).unwrap(),
+            Event::Watched { node, .. } if checked.insert(node.clone()) && checked.len() == 5 => {
                 act(commands);
             }
-            RunEvent::StepEnded { step: Step::Certificates, .. } => {
+            Event::StepEnded { step: Step::Certificates, .. } => {
                 ended += 1;
                 if ended == done {
                     commands.send(STOP).unwrap();
@@ -65,7 +63,7 @@ fn each_step_is_credited_to_whoever_did_it_even_between_two_visits() {
     copy_certificates(&config, &world, &name(4));
     let mut second = visit(4, &|_| {});
     // The surveys of fake hosts are always those of fresh machines, which would begin a new lab.
-    second.state.started = None;
+    second.started = None;
 
     let work = LabWork::of([&first, &second]);
     assert_eq!(
@@ -87,14 +85,13 @@ fn a_node_that_is_handed_over_starts_alone_and_waits_without_a_timeout() {
     let world = Arc::new(FakeCluster::new(&config));
 
     let (view, _) = run(config, &world, no_faults(), |event, commands| match event {
-        RunEvent::Ready => {
+        Event::Ready => {
             commands.send(RunCommand::Follow(name(1))).unwrap();
             commands
                 .send(RunCommand::RunUntil { nodes: vec![name(2)], step: Step::Start })
                 .unwrap();
         }
-        RunEvent::Watched { step: Step::Start, .. }
-        | RunEvent::StepEnded { step: Step::Start, .. } => {
+        Event::Watched { step: Step::Start, .. } | Event::StepEnded { step: Step::Start, .. } => {
             commands.send(STOP).unwrap();
         }
         _ => {}
@@ -112,7 +109,7 @@ fn a_failure_gets_its_verdict_while_the_other_nodes_are_followed() {
     let behavior = apt_fails_while(&Arc::new(Mutex::new(true)));
 
     let (view, ended) = run(config, &world, behavior, |event, commands| {
-        if *event == RunEvent::Ready {
+        if *event == Event::Ready {
             commands.send(RunCommand::Follow(name(1))).unwrap();
             commands
                 .send(RunCommand::RunUntil { nodes: vec![name(4)], step: Step::Start })

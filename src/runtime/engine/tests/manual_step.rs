@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{fake_host::*, *};
-use crate::event::By;
+use crate::logic::record::By;
 
 /// Simulates the user completing a task, so that its probe passes.
 pub(super) fn complete_task(world: &FakeCluster, node: &MemberName, probe: &str) {
@@ -23,20 +23,20 @@ fn a_manual_step_is_credited_to_the_user() {
     let mut checks = 0;
 
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
-        RunEvent::Ready => {
+        Event::Ready => {
             let nodes = vec![first.clone()];
             commands.send(RunCommand::Watch { nodes, step: Step::Certificates }).unwrap();
         }
-        RunEvent::Planned { tasks, .. } => {
+        Event::Planned { tasks, .. } => {
             probes = tasks.iter().map(|t| t.holds.clone()).collect();
         }
-        RunEvent::Watched { .. } => {
+        Event::Watched { .. } => {
             checks += 1;
             for probe in &probes {
                 complete_task(&shared_world, &first, probe);
             }
         }
-        RunEvent::StepEnded { step: Step::Certificates, .. } => {
+        Event::StepEnded { step: Step::Certificates, .. } => {
             commands.send(RunCommand::Stop { at_once: false }).unwrap();
         }
         _ => {}
@@ -46,7 +46,7 @@ fn a_manual_step_is_credited_to_the_user() {
     let node = state.node(&first).unwrap();
     assert_eq!(node.outcome(Step::Certificates), Some(StepOutcome::Done));
     assert_eq!(node.by_hand, [Step::Certificates]);
-    assert!(!state.went && node.watch.is_some(), "the finished step is still watched");
+    assert!(!state.is_confirmed() && node.watch.is_some(), "the finished step is still watched");
     let others = state.nodes.iter().filter(|n| n.plan.name != first);
     assert!(others.into_iter().all(|n| n.step == Some(Step::Preflight)));
 }
@@ -61,26 +61,26 @@ fn quorate_adds_what_no_lesson_teaches_once_the_user_has_done_the_rest() {
     let mut started = Vec::new();
 
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
-        RunEvent::Ready => {
+        Event::Ready => {
             let nodes = vec![first.clone()];
             commands.send(RunCommand::RunUntil { nodes, step: Step::Certificates }).unwrap();
         }
-        RunEvent::StepEnded { step: Step::Certificates, .. } => {
+        Event::StepEnded { step: Step::Certificates, .. } => {
             let nodes = vec![first.clone()];
             commands.send(RunCommand::Watch { nodes, step: Step::Install }).unwrap();
         }
-        RunEvent::Planned { step: Step::Install, tasks, .. } => {
+        Event::Planned { step: Step::Install, tasks, .. } => {
             taught.extend(tasks.iter().filter(|task| task.id.name != "after-boot").cloned());
         }
-        RunEvent::Watched { .. } => {
+        Event::Watched { .. } => {
             for task in taught.drain(..) {
                 complete_task(&world, &first, &task.holds);
             }
         }
-        RunEvent::TaskStarted { task, .. } if task.step == Step::Install => {
+        Event::TaskStarted { task, .. } if task.step == Step::Install => {
             started.push((task.name.clone(), taught.len()));
         }
-        RunEvent::StepEnded { step: Step::Install, .. } => {
+        Event::StepEnded { step: Step::Install, .. } => {
             commands.send(RunCommand::Stop { at_once: false }).unwrap();
         }
         _ => {}
@@ -110,29 +110,29 @@ fn all_members_are_verified_even_after_manual_verification() {
     let mut verified = Vec::new();
 
     let (state, _) = run(config, &world, behavior, |event, commands| match event {
-        RunEvent::Ready => {
+        Event::Ready => {
             let nodes = all.clone();
             commands.send(RunCommand::RunUntil { nodes, step: Step::Start }).unwrap();
         }
-        RunEvent::StepEnded { node, step: Step::Start, .. } if *node == first => {
+        Event::StepEnded { node, step: Step::Start, .. } if *node == first => {
             let nodes = vec![first.clone()];
             commands.send(RunCommand::Watch { nodes, step: Step::Verify }).unwrap();
         }
-        RunEvent::Watched { step: Step::Verify, .. } => {
+        Event::Watched { step: Step::Verify, .. } => {
             checks += 1;
             written.store(true, std::sync::atomic::Ordering::SeqCst);
         }
-        RunEvent::TaskEnded { task, .. } if task.step == Step::Verify => {
+        Event::TaskEnded { task, .. } if task.step == Step::Verify => {
             assert_eq!(checks, 2, "one failing check, then one passing");
             let nodes = all.clone();
             let step = Step::Verify;
             commands.send(RunCommand::Unwatch).unwrap();
             commands.send(RunCommand::RunUntil { nodes, step }).unwrap();
         }
-        RunEvent::StepEnded { node, step: Step::Verify, by, .. } => {
+        Event::StepEnded { node, step: Step::Verify, by, .. } => {
             verified.push((node.clone(), *by));
         }
-        RunEvent::Judged { .. } => commands.send(RunCommand::Leave).unwrap(),
+        Event::Judged { .. } => commands.send(RunCommand::Leave).unwrap(),
         _ => {}
     });
 
@@ -154,17 +154,17 @@ fn watching_is_read_only_and_quorate_can_take_over() {
     let mut changed_before = None;
 
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
-        RunEvent::Ready => {
+        Event::Ready => {
             let nodes = vec![first.clone()];
             commands.send(RunCommand::Watch { nodes, step: Step::Certificates }).unwrap();
         }
-        RunEvent::Watched { .. } => {
+        Event::Watched { .. } => {
             changed_before = Some(shared_world.applied_changes());
             let nodes = vec![first.clone()];
             commands.send(RunCommand::Unwatch).unwrap();
             commands.send(RunCommand::RunUntil { nodes, step: Step::Certificates }).unwrap();
         }
-        RunEvent::StepEnded { step: Step::Certificates, .. } => {
+        Event::StepEnded { step: Step::Certificates, .. } => {
             commands.send(RunCommand::Stop { at_once: false }).unwrap();
         }
         _ => {}
@@ -185,19 +185,19 @@ fn undo_runs_in_reverse_and_returns_to_the_previous_step() {
     let mut undone = Vec::new();
 
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
-        RunEvent::Ready => {
+        Event::Ready => {
             let nodes = vec![first.clone()];
             commands.send(RunCommand::RunUntil { nodes, step: Step::Install }).unwrap();
         }
-        RunEvent::StepEnded { step: Step::Install, .. } => {
+        Event::StepEnded { step: Step::Install, .. } => {
             let node = first.clone();
             commands.send(RunCommand::Undo { node, step: Step::Certificates }).unwrap();
         }
-        RunEvent::TaskUndone { task, outcome, .. } => {
+        Event::TaskUndone { task, outcome, .. } => {
             assert_eq!(*outcome, TaskOutcome::Changed);
             undone.push(task.to_string());
         }
-        RunEvent::StepUndone { .. } => commands.send(RunCommand::Stop { at_once: false }).unwrap(),
+        Event::StepUndone { .. } => commands.send(RunCommand::Stop { at_once: false }).unwrap(),
         _ => {}
     });
 
@@ -225,25 +225,25 @@ fn a_finished_step_is_still_probed_but_keeps_its_outcome() {
     let mut results = Vec::new();
 
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
-        RunEvent::Ready => {
+        Event::Ready => {
             let nodes = vec![first.clone()];
             commands.send(RunCommand::RunUntil { nodes, step: Step::Certificates }).unwrap();
         }
-        RunEvent::Planned { tasks, .. } => {
+        Event::Planned { tasks, .. } => {
             let key = tasks.iter().find(|task| task.id.name == "key");
             probe = key.map_or_default(|task| task.holds.clone());
         }
-        RunEvent::StepEnded { step: Step::Certificates, .. } => {
+        Event::StepEnded { step: Step::Certificates, .. } => {
             revert_task(&shared_world, &first, &probe);
             let nodes = vec![first.clone()];
             commands.send(RunCommand::Watch { nodes, step: Step::Certificates }).unwrap();
         }
-        RunEvent::Probed { task, holds, .. } if task.name == "key" => results.push(*holds),
-        RunEvent::Watched { .. } if results.last() == Some(&false) => {
+        Event::Probed { task, holds, .. } if task.name == "key" => results.push(*holds),
+        Event::Watched { .. } if results.last() == Some(&false) => {
             complete_task(&shared_world, &first, &probe);
             commands.send(RunCommand::Recheck { delayed: false }).unwrap();
         }
-        RunEvent::Watched { .. } => commands.send(RunCommand::Stop { at_once: false }).unwrap(),
+        Event::Watched { .. } => commands.send(RunCommand::Stop { at_once: false }).unwrap(),
         _ => {}
     });
 
@@ -268,29 +268,29 @@ fn a_manually_fixed_step_continues_only_on_retry() {
     let mut log = Vec::new();
 
     let (state, ended) = run(config, &world, fails, |event, commands| match event {
-        RunEvent::Planned { node: name, tasks, .. } if *name == node => {
+        Event::Planned { node: name, tasks, .. } if *name == node => {
             let packages = tasks.iter().find(|task| task.id.name == "packages");
             probe = packages.map_or(std::mem::take(&mut probe), |task| task.holds.clone());
         }
-        RunEvent::Judged { .. } if log.is_empty() => {
+        Event::Judged { .. } if log.is_empty() => {
             log.push("judged");
             let nodes = vec![node.clone()];
             commands.send(RunCommand::Watch { nodes, step: Step::Install }).unwrap();
         }
-        RunEvent::Judged { .. } => commands.send(RunCommand::Leave).unwrap(),
-        RunEvent::Probed { task, holds, .. } if task.name == "packages" && !log.is_empty() => {
+        Event::Judged { .. } => commands.send(RunCommand::Leave).unwrap(),
+        Event::Probed { task, holds, .. } if task.name == "packages" && !log.is_empty() => {
             log.push(if *holds { "holds" } else { "differs" });
         }
-        RunEvent::Watched { .. } if log.last() == Some(&"differs") => {
+        Event::Watched { .. } if log.last() == Some(&"differs") => {
             complete_task(&shared_world, &node, &probe);
             commands.send(RunCommand::Recheck { delayed: false }).unwrap();
         }
-        RunEvent::Watched { .. } if log.last() == Some(&"holds") => {
+        Event::Watched { .. } if log.last() == Some(&"holds") => {
             log.push("retried");
             commands.send(RunCommand::Unwatch).unwrap();
             commands.send(RunCommand::Retry(node.clone())).unwrap();
         }
-        RunEvent::StepEnded { node: name, step: Step::Install, .. } if *name == node => {
+        Event::StepEnded { node: name, step: Step::Install, .. } if *name == node => {
             assert!(log.is_empty() || log.contains(&"retried"), "nothing moves on by itself");
         }
         _ => {}

@@ -5,8 +5,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use super::*;
 use crate::{
     cluster::{Digest, Member},
-    event::{Remedy, Severity},
-    logic::steps::install::peer_copy::{self, MissingItem, PeerCopy},
+    logic::{
+        findings::Severity,
+        steps::install::{
+            peer_copy::{self, MissingItem, PeerCopy},
+            remedy::Remedy,
+        },
+    },
     runtime::ssh::{ByteStream, Call, Cancel, Host, ScriptOutput, Stream, transfer},
 };
 
@@ -102,7 +107,7 @@ impl Connector for DonorConnector {
 }
 
 /// Accepts the remedy that is offered, and returns all events.
-fn run_with_peer_copy(corrupt: bool) -> (Vec<RunEvent>, Arc<FakeCluster>) {
+fn run_with_peer_copy(corrupt: bool) -> (Vec<Event>, Arc<FakeCluster>) {
     let dir = tempfile::tempdir().unwrap();
     let config = RunConfig { keep_open: true, ..config(dir.path()) };
     let mut world = FakeCluster::new(&config);
@@ -129,8 +134,8 @@ fn run_with_peer_copy(corrupt: bool) -> (Vec<RunEvent>, Arc<FakeCluster>) {
     for Record { event, ms, .. } in &run.events {
         assert!(ms < 60_000, "the run timed out");
         match &event {
-            RunEvent::Offered { node, remedy } => offers.push((node.clone(), remedy.clone())),
-            RunEvent::Judged { .. } => {
+            Event::Offered { node, remedy } => offers.push((node.clone(), remedy.clone())),
+            Event::Judged { .. } => {
                 verdicts += 1;
                 let command = match (verdicts, offers.pop()) {
                     (1, Some((node, remedy))) => RunCommand::Remedy { node, remedy },
@@ -140,7 +145,7 @@ fn run_with_peer_copy(corrupt: bool) -> (Vec<RunEvent>, Arc<FakeCluster>) {
             }
             _ => {}
         }
-        let ended = matches!(event, RunEvent::RunEnded { .. });
+        let ended = matches!(event, Event::RunEnded { .. });
         events.push(event);
         if ended {
             run.join();
@@ -153,10 +158,10 @@ fn run_with_peer_copy(corrupt: bool) -> (Vec<RunEvent>, Arc<FakeCluster>) {
 #[test]
 fn copied_packages_are_installed_and_the_run_continues() {
     let (events, world) = run_with_peer_copy(false);
-    let offers = events.iter().filter(|e| matches!(e, RunEvent::Offered { .. })).count();
+    let offers = events.iter().filter(|e| matches!(e, Event::Offered { .. })).count();
     assert_eq!(offers, 1, "one of four is enough");
     let with = events.iter().find_map(|event| match event {
-        RunEvent::Retried { with, .. } => with.clone(),
+        Event::Retried { with, .. } => with.clone(),
         _ => None,
     });
     let Some(Remedy::Packages { from, bytes }) = with else { panic!("{with:?}") };
@@ -164,7 +169,7 @@ fn copied_packages_are_installed_and_the_run_continues() {
 
     let changed = |node: &str, name: &str| {
         events.iter().any(|event| {
-            matches!(event, RunEvent::TaskEnded { node: n, task, outcome: TaskOutcome::Changed, .. }
+            matches!(event, Event::TaskEnded { node: n, task, outcome: TaskOutcome::Changed, .. }
                 if n.as_str() == node && task.name == name)
         })
     };
@@ -183,7 +188,7 @@ fn copied_packages_are_installed_and_the_run_continues() {
 fn packages_with_wrong_checksums_are_rejected() {
     let (events, world) = run_with_peer_copy(true);
     let mismatch = events.iter().find_map(|event| match event {
-        RunEvent::Found { finding } if finding.id == "packages-not-lent" => Some(finding),
+        Event::Found { finding } if finding.id == "packages-not-lent" => Some(finding),
         _ => None,
     });
     let mismatch = mismatch.expect("the mismatch is reported");

@@ -13,10 +13,10 @@ fn the_first_member_responds_before_the_others_start() {
     let mut others = Vec::new();
     let mut first_responded = false;
     run(config, &world, no_faults(), |event, _| match event {
-        RunEvent::TaskStarted { node, task, .. } if task.name == "started" && *node != first => {
+        Event::TaskStarted { node, task, .. } if task.name == "started" && *node != first => {
             others.push(first_responded);
         }
-        RunEvent::TaskEnded { node, task, .. } if task.name == "started" && *node == first => {
+        Event::TaskEnded { node, task, .. } if task.name == "started" && *node == first => {
             first_responded = true;
         }
         _ => {}

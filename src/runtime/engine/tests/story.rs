@@ -5,10 +5,10 @@ use std::{collections::BTreeMap, fmt::Write as _};
 use serde_json::Value;
 
 use super::*;
-use crate::event::Intent;
+use crate::logic::record::Intent;
 
 /// Formats a node's event as one line. Omits timings, and scripts, which have their own tests.
-fn format_event(event: &RunEvent) -> Option<(String, String)> {
+fn format_event(event: &Event) -> Option<(String, String)> {
     let Value::Object(mut fields) = serde_json::to_value(event).unwrap() else { return None };
     let finding = fields.remove("finding");
     let node = fields.remove("node").or_else(|| finding.as_ref()?.get("node").cloned())?;
@@ -21,6 +21,8 @@ fn format_event(event: &RunEvent) -> Option<(String, String)> {
         match name.as_str() {
             // Addresses and timings vary between nodes.
             "host" | "took_ms" => {}
+            // The screen's tests cover what the progress page shows.
+            "commands" | "settings" => {}
             "tasks" => {
                 for task in value.as_array()? {
                     write!(line, " {}", task["id"].as_str()?).unwrap();
@@ -36,7 +38,7 @@ fn format_event(event: &RunEvent) -> Option<(String, String)> {
 fn event_trace(
     config: RunConfig,
     behavior: Behavior,
-    mut react: impl FnMut(&RunEvent, &Sender<RunCommand>),
+    mut react: impl FnMut(&Event, &Sender<RunCommand>),
 ) -> String {
     let world = Arc::new(FakeCluster::new(&config));
     let mut nodes = BTreeMap::<String, String>::new();
@@ -90,7 +92,7 @@ fn events_after_a_retry() {
     let node: MemberName = "icc-etcd-4".parse().unwrap();
     let config = RunConfig { keep_open: true, ..config(dir.path()) };
     let events = event_trace(config, behavior, |event, commands| {
-        if let RunEvent::Judged { .. } = event {
+        if let Event::Judged { .. } = event {
             let was_broken = std::mem::take(&mut *broken.lock().unwrap());
             let command =
                 if was_broken { RunCommand::Retry(node.clone()) } else { RunCommand::Leave };

@@ -12,11 +12,12 @@ use serde::de::IgnoredAny;
 use super::{EventSink, NodeConnection, SETTLE_TIMEOUT, Verifier, is_fatal};
 use crate::{
     cluster::Member,
-    event::{Observation, RunEvent, observation::PathSeen},
     logic::{
+        record::{Event, Observation},
         steps::verify::{PathFault, measurement::Measurement},
         survey::{
             endpoint::Port,
+            observation::PathSeen,
             response::{DataHash, HashKvResponse},
         },
     },
@@ -92,7 +93,7 @@ impl Verifier {
                 fault: fault.as_ref().map(ToString::to_string),
                 took_us: elapsed_micros(started_at),
             });
-            emit(RunEvent::Seen { what: observation }.into());
+            emit(Event::Seen { what: observation }.into());
             measurement.path_faults.extend(fault.map(|fault| (other.name.clone(), fault)));
         }
 

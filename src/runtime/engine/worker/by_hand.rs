@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 
 use super::Worker;
 use crate::{
-    event::{RunEvent, Step, TaskId},
     logic::{
         diagnose,
         findings::Diagnosis,
-        record::{Detail, Entry},
-        script::{Task, task::probe_passed},
+        record::Event,
+        script::{Step, Task, TaskId, task::probe_passed},
         training::{feedback::Feedback, handout, manual},
     },
     runtime::{
@@ -72,7 +71,7 @@ impl Worker {
         }
 
         let node = &self.member.name;
-        self.emit(RunEvent::Probed {
+        self.emit(Event::Probed {
             node: node.clone(),
             task: task.id.clone(),
             holds: passed,
@@ -109,12 +108,8 @@ impl Worker {
             }
         }
 
-        let wrong = mistakes.as_ref().map(|all| all.iter().map(Diagnosis::finding).collect());
-        let detail = mistakes.map(|diagnoses| {
-            let local_headlines = diagnoses.iter().map(Diagnosis::local_headline).collect();
-            Box::new(Detail::Mistakes { diagnoses, local_headlines })
-        });
-        self.emit(Entry { event: RunEvent::Watched { node, step, wrong }, detail });
+        let wrong = mistakes.map(|all| all.iter().map(Diagnosis::finding).collect());
+        self.emit(Event::Watched { node, step, wrong });
     }
 }
 

@@ -5,9 +5,9 @@ use std::time::Instant;
 use super::{Worker, millis};
 use crate::{
     cluster::Member,
-    event::{RunEvent, TaskOutcome},
     logic::{
         findings::{Key, found, values},
+        record::{Event, TaskOutcome},
         script::Task,
         steps::private_keys,
     },
@@ -23,7 +23,7 @@ impl Worker {
         let node = self.member.name.clone();
         let id = task.id.clone();
         let started_at = Instant::now();
-        self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
+        self.emit(Event::TaskStarted { node: node.clone(), task: id.clone() });
 
         let (outcome, findings) = match self.run_on(former, task) {
             Ok(probe_output) => {
@@ -42,7 +42,7 @@ impl Worker {
         };
 
         let took_ms = millis(started_at.elapsed());
-        self.emit(RunEvent::TaskEnded { node, task: id, outcome: outcome.clone(), took_ms });
+        self.emit(Event::TaskEnded { node, task: id, outcome: outcome.clone(), took_ms });
         for finding in findings {
             self.emit(finding);
         }

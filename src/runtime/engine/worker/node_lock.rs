@@ -14,8 +14,8 @@ use rustix::{
 use super::{Worker, not_connected};
 use crate::{
     base::units::{TimeStyle, utc_time},
-    event::RunEvent,
     logic::{
+        record::Event,
         script::Script,
         steps::node_lock::{Holder, LOCK_TIMEOUT, NodeLock, RETRY_INTERVAL, parse_holder},
     },
@@ -142,7 +142,7 @@ impl Worker {
 
             let activity = waiting_activity(&holder);
             if announced.replace(activity.clone()).as_ref() != Some(&activity) {
-                self.emit(RunEvent::Waiting { node: node.clone(), doing: activity });
+                self.emit(Event::Waiting { node: node.clone(), doing: activity });
             }
 
             if self.cancel.sleep(RETRY_INTERVAL) {

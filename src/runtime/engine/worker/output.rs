@@ -6,7 +6,7 @@ use std::{collections::VecDeque, sync::mpsc::SyncSender};
 
 use crate::{
     cluster::MemberName,
-    event::{RunEvent, TaskId},
+    logic::{record::Event, script::TaskId},
     runtime::engine::message::Message,
 };
 
@@ -45,7 +45,7 @@ impl TaskOutput {
     pub(super) fn finish(self) {
         let Self { node, task, reports, tail, left_out, .. } = self;
         if !tail.is_empty() {
-            let event = RunEvent::Output { node, task, lines: tail.into(), left_out };
+            let event = Event::Output { node, task, lines: tail.into(), left_out };
             drop(reports.send(Message::Event(event.into())));
         }
     }
@@ -56,7 +56,7 @@ mod tests {
     use std::sync::mpsc::sync_channel;
 
     use super::*;
-    use crate::{event::Step, logic::record::Entry};
+    use crate::logic::{record::Event, script::Step};
 
     #[test]
     fn long_output_keeps_its_head_and_tail() {
@@ -66,11 +66,10 @@ mod tests {
         (0..3_000).for_each(|n| output.push(&n.to_string()));
         output.finish();
         let messages: Vec<_> = inbox.iter().collect();
-        let [Message::Line(.., first), .., Message::Event(Entry { event, .. })] = &messages[..]
-        else {
+        let [Message::Line(.., first), .., Message::Event(event)] = &messages[..] else {
             panic!("{messages:?}")
         };
-        let RunEvent::Output { lines: tail, left_out, .. } = event else { panic!("{event:?}") };
+        let Event::Output { lines: tail, left_out, .. } = event else { panic!("{event:?}") };
         assert_eq!((messages.len(), tail.len(), *left_out), (501, 500, 2_000));
         assert_eq!((first.as_str(), tail[499].as_str()), ("0", "2999"));
     }

@@ -6,11 +6,14 @@ use super::{Worker, millis, not_connected};
 use crate::{
     base::sanitize,
     cluster::{Digest, MemberName, Secret},
-    event::{Remedy, RunEvent, Step, TaskOutcome},
     logic::{
         diagnose,
-        script::Task,
-        steps::install::peer_copy::{self, Deb, MissingItem, PeerCopy},
+        record::{Event, TaskOutcome},
+        script::{Step, Task},
+        steps::install::{
+            peer_copy::{self, Deb, MissingItem, PeerCopy},
+            remedy::Remedy,
+        },
     },
     runtime::{
         engine::{
@@ -84,12 +87,12 @@ impl Worker {
         let task = peer_copy::send_packages(debs, &recipient);
         let node = self.member.name.clone();
         let tasks = vec![task.plan()];
-        self.emit(RunEvent::Planned { node: node.clone(), step: Step::Install, tasks });
-        self.emit(RunEvent::TaskStarted { node: node.clone(), task: task.id.clone() });
+        self.emit(Event::planned(node.clone(), Step::Install, tasks));
+        self.emit(Event::TaskStarted { node: node.clone(), task: task.id.clone() });
         let started_at = Instant::now();
         let ended = |outcome| {
             let took_ms = millis(started_at.elapsed());
-            RunEvent::TaskEnded { node: node.clone(), task: task.id.clone(), outcome, took_ms }
+            Event::TaskEnded { node: node.clone(), task: task.id.clone(), outcome, took_ms }
         };
 
         let (answer, files) = self.download_packages(&task, debs, &recipient, &ended)?;
@@ -124,7 +127,7 @@ impl Worker {
         task: &Task,
         debs: &[Deb],
         recipient: &MemberName,
-        ended: &dyn Fn(TaskOutcome) -> RunEvent,
+        ended: &dyn Fn(TaskOutcome) -> Event,
     ) -> Result<(ScriptOutput, Vec<Vec<u8>>), HostError> {
         let total_bytes: usize = debs.iter().map(|deb| deb.content.bytes).sum();
         let mut last_percent = 0;
@@ -134,7 +137,8 @@ impl Worker {
                 last_percent = percent;
                 let node = self.member.name.clone();
                 let doing = format!("the packages for {recipient}");
-                let event = RunEvent::Progress { node, task: task.id.clone(), percent, doing };
+                let event =
+                    Event::Progress { node, task: task.id.clone(), percent, doing, upload: None };
                 let _ = self.reports.send(Message::Event(event.into()));
             }
         };

@@ -6,9 +6,8 @@ use super::{Worker, connection_lost, not_connected};
 use crate::{
     base::units,
     cluster::MemberName,
-    event::{Intent, Observation, RunEvent},
     logic::{
-        record::{Detail, Entry},
+        record::{Event, Intent, Observation},
         script::Script,
         steps::{self, NodeContext, SurveyedNode},
         survey::{Answer, Facts, ParseFactsError, readiness::Readiness},
@@ -128,7 +127,7 @@ impl Worker {
                 &mut |bytes| {
                     let doing =
                         format!("this computer is downloading etcd: {}", units::bytes(bytes));
-                    let event = RunEvent::Waiting { node: self.member.name.clone(), doing };
+                    let event = Event::Waiting { node: self.member.name.clone(), doing };
                     // The channel closes only during shutdown.
                     let _ = self.reports.send(Message::Event(event.into()));
                 },
@@ -145,13 +144,7 @@ impl Worker {
         if let Some(files) = self.config.vault.files_for(&self.member.name) {
             let node = NodeContext::new(&self.config.cluster, &self.member, files, surveyed);
             let what = Observation::Node(steps::preflight::summarize(&node));
-            let detail = surveyed.facts.running().map(|etcd| Detail::Leadership {
-                id: etcd.id,
-                leader: etcd.leader,
-                version: Some(etcd.version),
-                has_alarm: Some(etcd.is_full() || etcd.is_corrupt()),
-            });
-            self.emit(Entry { event: RunEvent::Seen { what }, detail: detail.map(Box::new) });
+            self.emit(Event::Seen { what });
         }
 
         if let Some((count, ms)) = surveyed.facts.flushes
@@ -159,7 +152,7 @@ impl Worker {
         {
             let node = self.member.name.clone();
             let average_us = ms * 1000 / count;
-            self.emit(RunEvent::Seen { what: Observation::Flush { node, average_us } });
+            self.emit(Event::Seen { what: Observation::Flush { node, average_us } });
         }
     }
 

@@ -7,11 +7,11 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::{RunEvent, Step, TaskOutcome},
     logic::{
         diagnose,
         findings::{self, Key, values},
-        script::{Task, task::probe_passed, task_name},
+        record::{Event, TaskOutcome},
+        script::{Step, Task, Transition, task::probe_passed, task_name},
         steps::{self, activity::Activity, start},
     },
     runtime::{
@@ -32,7 +32,7 @@ impl Worker {
             let passed = answer.status == 0 || (!is_mutating && probe_passed(answer.status));
             let task = task.id.clone();
             let probe_output = output_lines(&answer);
-            self.emit(RunEvent::Probed {
+            self.emit(Event::Probed {
                 node: node.clone(),
                 task: task.clone(),
                 holds: passed,
@@ -54,7 +54,7 @@ impl Worker {
                 TaskOutcome::Differs { says: probe_output }
             };
             let took_ms = millis(answer.duration);
-            self.emit(RunEvent::TaskEnded { node: node.clone(), task, outcome, took_ms });
+            self.emit(Event::TaskEnded { node: node.clone(), task, outcome, took_ms });
         }
         Ok(JobResult::Probed(completed))
     }
@@ -85,7 +85,11 @@ impl Worker {
 
         let node = self.member.name.clone();
         let id = task.id.clone();
-        self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
+        self.emit(Event::TaskStarted { node: node.clone(), task: id.clone() });
+        let transition = |transition| Event::MemberTransition { node: node.clone(), transition };
+        if let Some(begun @ (Transition::Starting | Transition::Stopping)) = task.transition {
+            self.emit(transition(begun));
+        }
         let started_at = Instant::now();
         let answers = self.run_task(task).and_then(|answers| self.reprobe_start(task, answers));
 
@@ -115,8 +119,11 @@ impl Worker {
         if id.name == task_name::FIREWALL {
             self.firewall_changed_at = Some(Instant::now());
         }
+        if task.transition == Some(Transition::Retired) && outcome == TaskOutcome::Changed {
+            self.emit(transition(Transition::Retired));
+        }
         let took_ms = millis(started_at.elapsed());
-        self.emit(RunEvent::TaskEnded { node, task: id, outcome: outcome.clone(), took_ms });
+        self.emit(Event::TaskEnded { node, task: id, outcome: outcome.clone(), took_ms });
         Ok(JobResult::Applied(outcome))
     }
 
@@ -146,7 +153,13 @@ impl Worker {
                 _ if index != 0 => {}
                 Some((percent, doing)) if filter.should_emit(percent, &doing) => {
                     let node = node.clone();
-                    let event = RunEvent::Progress { node, task: task.id.clone(), percent, doing };
+                    let event = Event::Progress {
+                        node,
+                        task: task.id.clone(),
+                        percent,
+                        doing,
+                        upload: None,
+                    };
                     let _ = reports.send(Message::Event(event.into()));
                 }
                 Some(_) => {}
@@ -254,18 +267,18 @@ impl Worker {
         };
         let reported = outcome.clone();
         let took_ms = millis(started_at.elapsed());
-        self.emit(RunEvent::TaskUndone { node, task: id, outcome: reported, took_ms });
+        self.emit(Event::TaskUndone { node, task: id, outcome: reported, took_ms });
         Ok(JobResult::Undone(outcome))
     }
 }
 
-fn activity_event(node: &MemberName, task: &Task, activity: Activity) -> RunEvent {
+fn activity_event(node: &MemberName, task: &Task, activity: Activity) -> Event {
     let (node, doing) = (node.clone(), activity.to_string());
     match activity {
         // The screen shows no activity that is complete.
         Activity::HasDatabaseLock => {
-            RunEvent::Progress { node, task: task.id.clone(), percent: 100, doing }
+            Event::Progress { node, task: task.id.clone(), percent: 100, doing, upload: None }
         }
-        _ => RunEvent::Waiting { node, doing },
+        _ => Event::Waiting { node, doing },
     }
 }

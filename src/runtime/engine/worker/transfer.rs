@@ -4,10 +4,9 @@ use std::error::Error;
 
 use super::{Worker, not_connected, output::TaskOutput, progress::ProgressFilter};
 use crate::{
-    event::{RunEvent, TaskOutcome},
     logic::{
         findings::{Key, found, values},
-        record::{Detail, Entry},
+        record::{Event, TaskOutcome, UploadProgress},
         script::{self, Relay, Task},
     },
     runtime::{
@@ -39,10 +38,10 @@ impl Worker {
                 let node = node.clone();
                 let task = task.id.clone();
                 let activity = activity.clone();
-                let event = RunEvent::Progress { node, task, percent, doing: activity };
-                let entry = Entry::new(event, Detail::Upload { sent, bytes });
+                let upload = Some(UploadProgress { sent, bytes });
+                let event = Event::Progress { node, task, percent, doing: activity, upload };
                 // The channel closes only during shutdown.
-                let _ = reports.send(Message::Event(entry));
+                let _ = reports.send(Message::Event(event));
             }
         })
     }
@@ -70,7 +69,7 @@ impl Worker {
                 let node = name.clone();
                 let task = task.id.clone();
                 let doing = activity.to_owned();
-                let event = RunEvent::Progress { node, task, percent, doing };
+                let event = Event::Progress { node, task, percent, doing, upload: None };
                 // The channel closes only during shutdown.
                 let _ = reports.send(Message::Event(event.into()));
             }

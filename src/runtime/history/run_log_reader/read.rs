@@ -1,11 +1,12 @@
 //! Parses untrusted log lines into events.
 
 use serde::Deserialize;
-use serde_json::Value;
 
 use crate::{
-    base::sanitize, cluster::url_login, event::RunEvent, logic::record::Record,
-    runtime::history::migrate,
+    base::sanitize,
+    cluster::url_login,
+    logic::record::{Event, Record},
+    runtime::history::migrate::run_log::Migration,
 };
 
 /// Ten years. A later timestamp is corrupt. Because time is kept monotonic, accepting it would
@@ -26,51 +27,30 @@ struct EventHeader {
     quorate: Option<String>,
 }
 
-/// Parses a line. An event with an unknown name or shape becomes [`RunEvent::Unknown`]. Returns
-/// `None` if the line is not an event.
-pub(in crate::runtime::history) fn event(line: &[u8]) -> Option<Record> {
+/// Parses a line, which in an older format can hold several records. An event with an unknown name
+/// or shape becomes [`Event::Unknown`]. Returns nothing if the line is not an event.
+pub(super) fn records(line: &[u8], migration: &mut Migration) -> Vec<Record> {
     let sanitized;
     let line = if sanitize::may_need_sanitizing(line) {
-        let value = sanitize::json(serde_json::from_slice(line).ok()?);
-        sanitized = serde_json::to_vec(&value).ok()?;
-        &sanitized
+        let Ok(value) = serde_json::from_slice(line) else { return Vec::new() };
+        sanitized = sanitize::json(value).to_string();
+        sanitized.as_bytes()
     } else {
         line
     };
-    // An older version may have logged a mirror's password.
+    // A mirror's password stays hidden, whoever has written the log.
     let hidden =
         memchr::memchr(b'@', line).and_then(|_| str::from_utf8(line).ok()).map(url_login::hide);
     let line = hidden.as_deref().map_or(line, str::as_bytes);
-    let upgraded = upgrade(line);
-    let line = upgraded.as_deref().unwrap_or(line);
 
     let as_unknown = || {
         let Envelope { ms, .. } = serde_json::from_slice(line).ok()?;
-        Some(Record::new(ms, RunEvent::Unknown))
+        Some(Record::new(ms, Event::Unknown))
     };
-    serde_json::from_slice(line)
-        .ok()
-        .or_else(as_unknown)
-        .filter(|record| is_plausible_time(record.ms))
-}
-
-/// Returns `None` unless the line has a node's survey, a member's answer or a page of the wizard.
-fn upgrade(line: &[u8]) -> Option<Vec<u8>> {
-    [r#""there""#, r#""knows""#, r#""wizard""#]
-        .iter()
-        .find_map(|key| memchr::memmem::find(line, key.as_bytes()))?;
-    let mut record: Value = serde_json::from_slice(line).ok()?;
-    if let Some(what) = record.pointer_mut("/event/what") {
-        migrate::member::upgrade_observation(what);
-    }
-    if let Some(status) = record.get_mut("detail").filter(|detail| detail["is"] == "status_polled")
-    {
-        migrate::member::upgrade_status(status);
-    }
-    if let Some(answers) = record.pointer_mut("/detail/etcd") {
-        migrate::draft::upgrade_etcd_answers(answers);
-    }
-    serde_json::to_vec(&record).ok()
+    let as_written = || Vec::from_iter(serde_json::from_slice(line).ok().or_else(as_unknown));
+    let mut records = migration.convert(line).unwrap_or_else(as_written);
+    records.retain(|record| is_plausible_time(record.ms));
+    records
 }
 
 pub(super) fn is_plausible_time(ms: u64) -> bool {

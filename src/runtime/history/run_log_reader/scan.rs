@@ -12,12 +12,11 @@ use super::{
     source::{Lines, Source},
 };
 use crate::{
-    event::{self, Ended, RunEvent, RunState},
     logic::{
-        record::Record,
+        record::{Ended, Event, FORMAT, Record},
         run_view::{RunView, activity::logged_lines},
     },
-    runtime::history::chapters::ChapterBuilder,
+    runtime::history::{chapters::ChapterBuilder, migrate::run_log::Migration},
 };
 
 const EVENTS_PER_SNAPSHOT: usize = 4_000;
@@ -33,6 +32,7 @@ pub(super) struct Snapshot {
     /// The time of the last event applied.
     pub(super) ms: u64,
     pub(super) state: RunView,
+    pub(super) migration: Migration,
     /// The current run's output events so far, per node, as indices into the output offsets.
     pub(super) outputs: Vec<Range<usize>>,
 }
@@ -41,6 +41,7 @@ pub(super) struct Snapshot {
 #[derive(Debug)]
 pub(super) struct Scan {
     lines: Lines,
+    migration: Migration,
     /// The current line number, starting at 1.
     line: u64,
     /// The number of events indexed.
@@ -75,6 +76,7 @@ impl Scan {
     pub(super) fn new(source: Source) -> Self {
         Self {
             lines: Lines::new(source, 0, CHUNK_BYTES),
+            migration: Migration::default(),
             line: 0,
             events: 0,
             ms: 0,
@@ -105,10 +107,10 @@ impl Scan {
             let Some(line) = self.lines.next()? else { break };
             self.line += 1;
             let offset = line.offset;
-            let parsed = parse_line(line.bytes, &self.state);
+            let parsed = parse_line(line.bytes, &self.state, &mut self.migration);
             if self.newer_format.is_none() && self.state.started.is_none() {
                 let newer_format = read::format(line.bytes);
-                self.newer_format = newer_format.filter(|(format, _)| *format > event::FORMAT);
+                self.newer_format = newer_format.filter(|(format, _)| *format > FORMAT);
             }
             self.record(offset, parsed);
         }
@@ -124,7 +126,7 @@ impl Scan {
     fn read_tail(&mut self) {
         let tail = self.lines.tail();
         let offset = tail.offset;
-        let parsed = parse_line(tail.bytes, &self.state);
+        let parsed = parse_line(tail.bytes, &self.state, &mut self.migration);
         self.truncated = matches!(parsed, ParsedLine::Invalid);
         if !self.truncated && !matches!(parsed, ParsedLine::Blank) {
             self.lines.consume_tail();
@@ -140,6 +142,7 @@ impl Scan {
 
     fn record(&mut self, offset: u64, parsed: ParsedLine) {
         let mut is_start = false;
+        let before = self.events;
         match parsed {
             ParsedLine::Blank => return,
             ParsedLine::Invalid => return self.count_bad_line(),
@@ -150,8 +153,9 @@ impl Scan {
                     output_offsets.push(offset);
                 }
             }
-            ParsedLine::Event(record) => {
-                is_start = matches!(record.event, RunEvent::RunStarted(_));
+            ParsedLine::Records(records) => {
+                let Some(record) = records.first() else { return };
+                is_start = matches!(record.event, Event::RunStarted(_));
                 let has_started = self.state.started.is_some();
                 if is_start && has_started && record.ms <= self.ms {
                     self.second_run_line = Some(self.line);
@@ -161,13 +165,14 @@ impl Scan {
                 if !is_start && !has_started {
                     return self.count_bad_line();
                 }
-                self.apply(offset, *record);
+                for record in records {
+                    self.apply(offset, record);
+                }
             }
         }
 
-        self.state.state.ms = self.ms;
-        self.events += 1;
-        if self.events.is_multiple_of(EVENTS_PER_SNAPSHOT) || is_start {
+        self.state.ms = self.ms;
+        if before / EVENTS_PER_SNAPSHOT < self.events / EVENTS_PER_SNAPSHOT || is_start {
             self.take_snapshot();
         }
     }
@@ -180,22 +185,22 @@ impl Scan {
     /// Applies an event other than output.
     fn apply(&mut self, offset: u64, mut record: Record) {
         self.advance_clock(record.ms);
-        self.unknown_events += u64::from(record.is_unknown());
+        self.unknown_events += u64::from(record.event == Event::Unknown);
         self.chapters.apply(self.ms, &record);
         record.ms = self.ms;
         self.state.apply(&record);
 
         match &record.event {
-            RunEvent::RunStarted(_) => {
+            Event::RunStarted(_) => {
                 let nodes = self.state.nodes.len().max(self.output_offsets.len());
                 self.output_offsets.resize_with(nodes, Vec::new);
                 self.earlier_outputs = self.output_offsets.iter().map(Vec::len).collect();
                 self.ended = None;
             }
-            RunEvent::RunEnded { ended } => self.ended = Some(*ended),
+            Event::RunEnded { ended, .. } => self.ended = Some(*ended),
             _ => {}
         }
-        defer_output(&mut self.state.state, &mut self.output_offsets, offset);
+        defer_output(&mut self.state, &mut self.output_offsets, offset);
     }
 
     fn take_snapshot(&mut self) {
@@ -204,22 +209,24 @@ impl Scan {
             offset: self.lines.offset(),
             ms: self.ms,
             state: self.state.clone(),
+            migration: self.migration.clone(),
             outputs: outputs.map(|(earlier, offsets)| *earlier..offsets.len()).collect(),
         });
     }
 
-    /// Records gaps, and keeps time monotonic even if the log's timestamps are not.
+    /// Counts an event. Records gaps, and keeps time monotonic even if the log's timestamps are not.
     fn advance_clock(&mut self, ms: u64) {
         if self.events > 0 && ms > self.ms + MIN_GAP_MS {
             self.gaps.push(Gap { ms: self.ms, duration_ms: ms - self.ms });
         }
         self.ms = self.ms.max(ms);
+        self.events += 1;
     }
 }
 
 /// Clears the node logs that the event at `offset` wrote to, and records the offset so that they
 /// can be rebuilt later.
-pub(super) fn defer_output(state: &mut RunState, output_offsets: &mut [Vec<u64>], offset: u64) {
+pub(super) fn defer_output(state: &mut RunView, output_offsets: &mut [Vec<u64>], offset: u64) {
     for (node, output_offsets) in
         state.nodes.iter_mut().zip(output_offsets).filter(|(n, _)| !n.log.is_empty())
     {
@@ -236,11 +243,12 @@ enum ParsedLine {
         node: usize,
         line_count: usize,
     },
-    Event(Box<Record>),
+    /// At least one.
+    Records(Vec<Record>),
     Invalid,
 }
 
-fn parse_line(line: &[u8], state: &RunView) -> ParsedLine {
+fn parse_line(line: &[u8], state: &RunView, migration: &mut Migration) -> ParsedLine {
     if line.trim_ascii().is_empty() {
         return ParsedLine::Blank;
     }
@@ -250,15 +258,16 @@ fn parse_line(line: &[u8], state: &RunView) -> ParsedLine {
             return ParsedLine::Output { ms, node, line_count };
         }
     }
-    let Some(record) = read::event(line) else { return ParsedLine::Invalid };
+    let records = read::records(line, migration);
+    let Some(record) = records.first() else { return ParsedLine::Invalid };
     // Output that another program has reformatted misses the fast path above.
-    if let RunEvent::Output { node, lines, left_out, .. } = &record.event
+    if let Event::Output { node, lines, left_out, .. } = &record.event
         && let Some(node) = state.nodes.iter().position(|n| &n.plan.name == node)
     {
         let line_count = logged_lines(lines.len(), *left_out);
         return ParsedLine::Output { ms: record.ms, node, line_count };
     }
-    ParsedLine::Event(Box::new(record))
+    ParsedLine::Records(records)
 }
 
 /// An output record, read without allocating its text.

@@ -1,9 +1,9 @@
 use proptest::prelude::*;
 
 use super::*;
-use crate::{
-    event::{Ended, Looked, Step, TaskId},
-    runtime::history::run_log_reader::parse_event,
+use crate::logic::{
+    record::{Ended, Looked},
+    script::{Step, TaskId},
 };
 
 const HEALTHY: &str = include_str!("../../../../tests/fixtures/screens/healthy.ndjson");
@@ -24,7 +24,7 @@ fn open_log(bytes: &[u8]) -> Result<RunLogReader, RunLogError> {
 fn replay_until(log: &str, ms: u64) -> RunView {
     let mut state = RunView::default();
     for line in log.lines() {
-        let record: Record = parse_event(line).unwrap();
+        let record: Record = serde_json::from_str(line).unwrap();
         if record.ms <= ms {
             state.apply(&record);
         }
@@ -65,7 +65,7 @@ fn output_with_invalid_utf8_is_skipped() {
 fn events_can_be_read_from_any_time() {
     let reader = open_log(HEALTHY.as_bytes()).unwrap();
     let all: Vec<_> = reader.events(0).map(Result::unwrap).collect();
-    let parsed: Vec<Record> = HEALTHY.lines().map(|l| parse_event(l).unwrap()).collect();
+    let parsed: Vec<Record> = HEALTHY.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
     assert_eq!(all, parsed);
     for from in [1, 500, 3000, reader.end_ms(), reader.end_ms() + 1] {
         let some: Vec<_> = reader.events(from).map(Result::unwrap).collect();
@@ -86,7 +86,7 @@ fn chapters_are_steps_findings_marks_and_the_end() {
     );
     let mut marked: Vec<_> = open_log(HEALTHY.as_bytes()).unwrap().events(0).flatten().collect();
     let text = "Look at this".to_owned();
-    marked.insert(300, Record::new(marked[300].ms, RunEvent::Marked { text }));
+    marked.insert(300, Record::new(marked[300].ms, Event::Marked { text }));
     assert!(chapter_keys(&write(&marked)).contains(&"Look at this".to_owned()));
     assert!(
         chapter_keys(LOGS[2]).contains(&"foreign-data".to_owned()),
@@ -126,21 +126,21 @@ fn damage_is_reported_and_skipped() {
     assert!(matches!(RunLogReader::open(Path::new("/")), Err(RunLogError::Io(_))));
 }
 
-/// The log is synthetic, because no version writes format 2 yet.
+/// The log is synthetic, because no version writes format 3 yet.
 #[test]
 fn a_newer_format_is_reported_and_still_read() {
-    let later = HEALTHY.replacen("\"format\":1", "\"format\":2", 1);
+    let later = HEALTHY.replacen("\"format\":2", "\"format\":3", 1);
     let later =
         later.replacen('\n', "\n{\"ms\":1,\"event\":{\"is\":\"danced\",\"with\":\"me\"}}\n", 3);
     let reader = open_log(later.as_bytes()).unwrap();
     assert!(
-        reader.notes().join(" ").contains("in format 2; this version knows format 1"),
+        reader.notes().join(" ").contains("in format 3; this version knows format 2"),
         "{:?}",
         reader.notes()
     );
     assert!(reader.notes().join(" ").contains("3 so far"), "{:?}", reader.notes());
     let mut state = reader.state_at(u64::MAX);
-    state.state.started.as_mut().unwrap().format = 1;
+    state.started.as_mut().unwrap().format = 2;
     assert_eq!(state, replay_until(HEALTHY, u64::MAX));
 }
 
@@ -158,7 +158,8 @@ fn appended_events_are_picked_up() {
         for record in events.by_ref() {
             assert!(record.unwrap().ms <= reader.end_ms());
         }
-        assert_eq!(reader.len(), HEALTHY[..to].matches("}}\n").count().max(1));
+        let is_whole = |line: &&str| serde_json::from_str::<Record>(line).is_ok();
+        assert_eq!(reader.len(), HEALTHY[..to].lines().filter(is_whole).count());
     }
     assert!(!reader.refresh().unwrap(), "nothing was appended");
     assert_eq!(reader.ended(), Some(Ended::Well));
@@ -180,21 +181,33 @@ fn truncation_never_panics() {
     }
 }
 
-fn event() -> impl Strategy<Value = RunEvent> {
+fn event() -> impl Strategy<Value = Event> {
     let node = (1..=6).prop_map(|n| format!("icc-etcd-{n}").parse().unwrap());
     let task = || TaskId::new(Step::Install, "packages");
     (node, 0..8, prop::collection::vec("[ -~é]{0,12}", 0..9)).prop_map(
         move |(node, kind, lines)| match kind {
-            0 => RunEvent::Connecting { node },
-            1 => RunEvent::StepStarted { node, step: Step::Install },
-            2 => RunEvent::TaskStarted { node, task: task() },
+            0 => Event::Connecting { node },
+            1 => Event::StepStarted { node, step: Step::Install },
+            2 => Event::TaskStarted { node, task: task() },
             3 => {
                 let guided = lines.is_empty();
                 let by_hand = lines.len() == 1;
-                RunEvent::Looked(Looked { node, step: Step::Install, guided, by_hand })
+                Event::Looked(Looked {
+                    node,
+                    step: Step::Install,
+                    guided,
+                    by_hand,
+                    leads_chapters: false,
+                })
             }
-            4 => RunEvent::Progress { node, task: task(), percent: 7, doing: lines.concat() },
-            _ => RunEvent::Output { node, task: task(), left_out: lines.len() as u64 % 3, lines },
+            4 => Event::Progress {
+                node,
+                task: task(),
+                percent: 7,
+                doing: lines.concat(),
+                upload: None,
+            },
+            _ => Event::Output { node, task: task(), left_out: lines.len() as u64 % 3, lines },
         },
     )
 }
@@ -208,7 +221,7 @@ proptest! {
         times in 1..80_usize,
         at in 0.0..1.1_f64,
     ) {
-        let mut events: Vec<Record> = HEALTHY.lines().take(1).map(|l| parse_event(l).unwrap()).collect();
+        let mut events: Vec<Record> = HEALTHY.lines().take(1).map(|l| serde_json::from_str(l).unwrap()).collect();
         let mut ms = 0;
         // Repeat the steps, so that some cases span several snapshots.
         for (delay, event) in steps.iter().cycle().take(steps.len() * times) {

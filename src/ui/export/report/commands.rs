@@ -12,7 +12,7 @@ use super::{
     },
     format_time,
 };
-use crate::{base::units::elapsed, event::TaskOutcome, runtime::history::runs::Run};
+use crate::{base::units::elapsed, logic::record::TaskOutcome, runtime::history::runs::Run};
 
 /// Begins the heading of each run.
 pub(super) const HEADING: &str = "## Commands of";

@@ -5,21 +5,22 @@ use std::fmt::Write;
 
 use super::super::markdown::escape_markdown;
 use crate::{
-    base::units::{elapsed, seconds},
-    cluster::{MemberName, fault_tolerance},
-    event::{
-        RunEvent,
-        drill::{DrillState, Drilled},
+    base::{
+        units::{elapsed, seconds},
         words::list,
     },
-    logic::record::Record,
+    cluster::{MemberName, fault_tolerance},
+    logic::{
+        record::{Event, Record, drill::Drilled},
+        run_view::drill::DrillState,
+    },
 };
 
 /// Renders one section for each drill.
 pub(super) fn render_drills(events: &[Record]) -> String {
     let mut records: Vec<DrillRecord> = Vec::new();
     for record in events {
-        let RunEvent::Drill { what } = &record.event else { continue };
+        let Event::Drill { what } = &record.event else { continue };
         if matches!(what, Drilled::Began { .. }) {
             records.push(DrillRecord { started_ms: record.ms, ..DrillRecord::default() });
         }

@@ -6,7 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{
     cluster::MemberName,
-    event::{By, Looked, RunEvent, Step},
+    logic::{
+        record::{By, Event, Looked},
+        script::Step,
+    },
     runtime::history::runs::Run,
 };
 
@@ -25,7 +28,7 @@ pub(super) fn measure(runs: &[Run]) -> Effort {
 
 fn add_run(effort: &mut Effort, run: &Run) {
     // Release 0.1 did not log which page was open, but only that quorate watched a step.
-    let has_views = run.events.iter().any(|record| matches!(record.event, RunEvent::Looked(_)));
+    let has_views = run.events.iter().any(|record| matches!(record.event, Event::Looked(_)));
 
     let mut open = None;
     let mut done = BTreeSet::new();
@@ -38,16 +41,16 @@ fn add_run(effort: &mut Effort, run: &Run) {
         last_ms = record.ms;
 
         match &record.event {
-            RunEvent::Looked(Looked { node, step, by_hand, .. }) => {
+            Event::Looked(Looked { node, step, by_hand, .. }) => {
                 open = by_hand.then(|| (node.clone(), *step));
             }
-            RunEvent::Watching { node, step, .. } if !has_views => {
+            Event::Watching { node, step, .. } if !has_views => {
                 open = Some((node.clone(), *step));
             }
-            RunEvent::StepEnded { node, step, by: By::Person, .. } => {
+            Event::StepEnded { node, step, by: By::Person, .. } => {
                 done.insert((node.clone(), *step));
             }
-            RunEvent::StepUndone { node, step } => {
+            Event::StepUndone { node, step } => {
                 done.retain(|(done_node, done_step)| done_node != node || done_step < step);
             }
             _ => {}

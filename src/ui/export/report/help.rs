@@ -4,9 +4,9 @@ use super::super::{
     markdown::{escape_markdown, row, table_header},
     run_record::RunRecord,
 };
-use crate::{
-    event::Hint,
-    logic::run_view::lab_work::{Help, HelpUse},
+use crate::logic::{
+    record::Hint,
+    run_view::lab_work::{Help, HelpUse},
 };
 
 /// Each use of help in a step, as a row's cells. The table of exercises has their help.

@@ -2,8 +2,7 @@
 
 use crate::{
     cluster::{Address, MemberId, MemberName},
-    event::RunStarted,
-    logic::run_view::RunView,
+    logic::{record::RunStarted, run_view::RunView},
     runtime::history::runs::Run,
     ui::{
         export::markdown::{row, table_header},
@@ -40,7 +39,7 @@ pub(super) fn render(started: &RunStarted, runs: &[Run], latest: &RunView) -> St
 fn render_later_members(started: &RunStarted, runs: &[Run], latest: &RunView) -> String {
     let (listed, _) = member_table::members(latest);
     // A restore gives every member a new ID, even if another run has to finish it.
-    let restore = runs.iter().rposition(|run| run.state.is_restore() && run.state.went);
+    let restore = runs.iter().rposition(|run| run.state.is_restore() && run.state.is_confirmed());
     let after_restore =
         restore.and_then(|index| runs.iter().skip(index).find(|run| run.succeeded()));
     let restored = after_restore.map_or_default(|run| member_table::members(&run.state).0);

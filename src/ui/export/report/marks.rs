@@ -25,8 +25,10 @@ use super::{
 use crate::{
     base::sanitize,
     cluster::ClusterId,
-    event::RunStarted,
-    logic::{record::syllabus::Syllabus, training::course::Course},
+    logic::{
+        record::{RunStarted, syllabus::Syllabus},
+        training::course::Course,
+    },
 };
 
 /// A damaged file can have lines of any length, and any number of faults.

@@ -5,10 +5,9 @@ use itertools::Itertools;
 use super::super::markdown::{escape_markdown, row, table_header};
 use crate::{
     base::sanitize,
-    event::Step,
     logic::{
         record::mistake::{Mistake, Work},
-        script::task_name,
+        script::{Step, task_name},
     },
     runtime::history::{exercises::ExerciseRecord, runs::Run},
 };

@@ -2,7 +2,7 @@
 
 use super::super::markdown::{escape_markdown, row};
 use crate::{
-    event::words::count,
+    base::words::count,
     logic::{
         record::syllabus::{RequiredExercise, Requirements},
         run_view::lab_work::LabWork,

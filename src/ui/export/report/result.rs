@@ -8,14 +8,19 @@ use super::super::{
     transcript::render_result,
 };
 use crate::{
-    event::{Ended, Intent, table::member_table},
+    logic::{
+        record::{Ended, Intent},
+        run_view::table::member_table,
+    },
     ui::plain::summary::{describe, outcome_line},
 };
 
 /// The last run that has learned something about the cluster, unlike one that was left at its review.
 pub(super) fn latest_run(runs: &[RunRecord]) -> Option<&RunRecord> {
     let is_conclusive = |run: &&RunRecord| {
-        run.state.went || run.state.answered() > 0 || run.state.change_since_verdict().is_some()
+        run.state.is_confirmed()
+            || run.state.answered() > 0
+            || run.state.change_since_verdict().is_some()
     };
     runs.iter().rfind(is_conclusive).or(runs.last())
 }

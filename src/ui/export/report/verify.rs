@@ -11,8 +11,7 @@ use unicode_normalization::UnicodeNormalization;
 use super::{cells::cells, checksums, format_start, statement::StatedWork};
 use crate::{
     cluster::{Address, ClusterId, Identity, MemberId, MemberName, Token},
-    event::RunStarted,
-    logic::student::Student,
+    logic::{record::RunStarted, student::Student},
 };
 
 /// A report cannot be parsed. Messages follow "failed to verify FILE: ".
@@ -333,12 +332,11 @@ fn set_once<T: PartialEq + fmt::Display>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::runtime::history::run_log_reader::parse_event;
-    use crate::{event::RunEvent, logic::record::Record};
+    use crate::logic::record::{Event, Record};
 
     fn verify(report: &str) -> Result<Verdict, ParseError> {
         let line = include_str!("../../../../assets/demo/run.ndjson").lines().next().unwrap();
-        let first = [parse_event(line).unwrap()];
+        let first = [serde_json::from_str(line).unwrap()];
         super::verify(report, crate::ui::export::start_event(&first).unwrap())
     }
 
@@ -360,8 +358,8 @@ mod tests {
 
     #[test]
     fn the_report_of_a_repair_verifies_with_the_rejoined_members_new_id() {
-        let log = include_str!("../../../../tests/fixtures/0.2-dev/repair.ndjson");
-        let events: Vec<_> = log.lines().map(|line| parse_event(line).unwrap()).collect();
+        let log = include_str!("../../../../tests/fixtures/screens/first-repair.ndjson");
+        let events: Vec<_> = log.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         let report = super::super::markdown(&events, super::super::Detail::Summary);
         assert_eq!(verify(&report).unwrap().mismatches, Vec::<String>::new());
         let unexplained = report.replace("| rejoined ", "| ");
@@ -370,10 +368,11 @@ mod tests {
 
     #[test]
     fn the_report_of_a_cluster_that_has_grown_verifies() {
-        let log = include_str!("../../../../tests/fixtures/0.2-dev/repair.ndjson");
-        let mut events: Vec<Record> = log.lines().map(|line| parse_event(line).unwrap()).collect();
+        let log = include_str!("../../../../tests/fixtures/screens/first-repair.ndjson");
+        let mut events: Vec<Record> =
+            log.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         let mut setup = events[0].clone();
-        let RunEvent::RunStarted(founded) = &mut setup.event else { panic!("no start") };
+        let Event::RunStarted(founded) = &mut setup.event else { panic!("no start") };
         founded.members.pop();
         let addresses = founded.members.iter().map(|member| (member.name.clone(), member.address));
         founded.cluster_id = Identity::of(founded.token.as_ref().unwrap(), addresses).cluster;

@@ -12,17 +12,20 @@ use super::{
     format_time,
 };
 use crate::{
-    base::units::precise_duration,
-    cluster::MemberName,
-    event::{
-        Intent, Step, StepOutcome,
-        state::NodeState,
+    base::{
+        units::precise_duration,
         words::{count, list},
     },
-    logic::run_view::{
-        changes::{ChangeRow, ChangeStatus},
-        credits::Credit,
-        lab_work::LabWork,
+    cluster::MemberName,
+    logic::{
+        record::{Intent, StepOutcome},
+        run_view::{
+            changes::{ChangeRow, ChangeStatus},
+            credits::Credit,
+            lab_work::LabWork,
+            node::NodeState,
+        },
+        script::Step,
     },
     runtime::history::{
         exercises::{self, ExerciseRecord},
@@ -180,7 +183,9 @@ fn exercise_result(exercise: &ExerciseRecord) -> String {
 /// Renders a table of the changes to the running cluster; nothing if there were none.
 pub(super) fn render_changes(runs: &[Run]) -> String {
     let mut rows = String::new();
-    for run in runs.iter().filter(|run| run.started.intent == Intent::Up && run.state.went) {
+    for run in
+        runs.iter().filter(|run| run.started.intent == Intent::Up && run.state.is_confirmed())
+    {
         let changes: Vec<_> = run
             .state
             .changes

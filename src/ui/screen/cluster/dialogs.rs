@@ -9,10 +9,9 @@ use super::{
 use crate::{
     app::confirmation::{instruction, reset_warning_for},
     cluster::{MemberName, url_login},
-    event::Remedy,
     logic::{
         connect::{Client, ClientKey},
-        steps::backup::status::BackupEntry,
+        steps::{backup::status::BackupEntry, install::remedy::Remedy},
     },
     ui::screen::{
         frame::{

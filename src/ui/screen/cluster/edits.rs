@@ -3,7 +3,7 @@
 use super::{Effect, Live};
 use crate::{
     cluster::{Address, Login, MemberName, application::Application},
-    event::observation::KnownMember,
+    logic::survey::observation::KnownMember,
     ui::screen::{
         frame::{Context, Destination, JobError},
         run::widgets::member_table,

@@ -12,9 +12,9 @@ use super::{
     live::{findings, folder, health::shows_failure, repair_options},
 };
 use crate::{
-    event::Intent,
     logic::{
         findings::{Diagnosis, FindingId, Fix, FixKind, Key, Tag},
+        record::Intent,
         status::Status,
         steps::OperationKind,
     },

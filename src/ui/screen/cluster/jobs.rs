@@ -19,8 +19,10 @@ use crate::{
     logic::{
         connect::{Client, ClientKey, Connection, client_status::ClientStatus, outcome::Outcome},
         machine_list::Machine,
+        record::Event,
         survey::{firewall_survey::FirewallSurvey, journal::JournalTail},
     },
+    runtime::engine::RunCommand,
     ui::screen::frame::{Context, JobError},
 };
 
@@ -135,7 +137,11 @@ pub(crate) fn on_done(
     match result {
         ClusterResult::JournalRead { node, tail } => journal::on_read(cx, live, &node, tail),
         ClusterResult::RepairChecked(repair_options) => {
+            let is_new_offer = repair_options.can_repair && !cx.run.is_repair_offered;
             pages.dashboard.on_repair_checked(cx, live, repair_options);
+            if is_new_offer {
+                return vec![Effect::Send(RunCommand::Record(vec![Event::RepairOffered]))];
+            }
         }
         ClusterResult::Backup(report) => return pages.backups.on_report(cx, live, *report),
         ClusterResult::Edit(Ok(report)) => return pages.edit.on_report(cx, live, report),

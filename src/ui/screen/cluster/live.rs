@@ -16,8 +16,8 @@ use std::time::Duration;
 use self::findings::StatusFindings;
 use super::{ClusterJob, Effect, edits::EditKind};
 use crate::{
-    event::Intent,
     logic::{
+        record::{Event, Intent},
         run_view::{FRESH_MS, cluster::ClusterHealth},
         status::{Health, Status},
     },
@@ -72,7 +72,7 @@ fn waits_at_plan(cx: &Context) -> bool {
         && cx.page == PageId::Review
         && cx.running()
         && cx.run.was_running
-        && !cx.run.went
+        && !cx.run.is_confirmed()
 }
 
 fn can_poll(cx: &Context, live: &Live) -> bool {
@@ -162,8 +162,8 @@ pub(crate) fn on_status(
     let ms = cx.clock_ms();
     if !cx.running() {
         let poll = Poll { health: status.health(), is_first: cx.run.status.is_none() };
-        let record =
-            differs_from_log(cx, &status).then(|| RunCommand::Record(vec![status.clone().into()]));
+        let record = differs_from_log(cx, &status)
+            .then(|| RunCommand::Record(vec![Event::StatusPolled(status.clone())]));
         apply_poll_after_run(cx, live, ms, status);
         return (Some(poll), record.map(Effect::Send));
     }

@@ -8,8 +8,9 @@ use std::sync::Arc;
 use super::Context;
 use crate::{
     cluster::MemberName,
-    event::{Intent, Step},
-    logic::{run_view::lab_work::LabWork, training::exercise::Repair},
+    logic::{
+        record::Intent, run_view::lab_work::LabWork, script::Step, training::exercise::Repair,
+    },
 };
 
 #[derive(Clone, Debug, Default)]

@@ -3,9 +3,10 @@
 use std::cmp::Ordering;
 
 use super::Context;
-use crate::{
-    event::{Ended, Intent, Step, StepOutcome, state::NodeState},
-    logic::run_view::changes::ChangeRow,
+use crate::logic::{
+    record::{Ended, Intent, StepOutcome},
+    run_view::{RunPhase, changes::ChangeRow, node::NodeState},
+    script::Step,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,7 +36,7 @@ pub(crate) fn for_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
         return for_change(cx);
     }
 
-    let is_in_review = cx.run.ready && !cx.run.went && cx.run.ended.is_none();
+    let is_in_review = cx.run.phase == RunPhase::Review && cx.run.ended.is_none();
     let resumed_step = if is_in_review { cx.resumed_step() } else { None };
     for_steps(cx, resumed_step.or_else(|| cx.begun_step()))
 }

@@ -1,6 +1,6 @@
 //! What the front end can do for a screen, and where the user can return to.
 
-use crate::event::Intent;
+use crate::logic::record::Intent;
 
 /// The actions that the front end supports. The screen hides all others.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

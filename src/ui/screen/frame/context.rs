@@ -11,13 +11,15 @@ use super::{
 use crate::{
     base::units::{TimeStyle, local_time},
     cluster::{EtcdVersion, backup::BackupPolicy},
-    event::{Ended, Intent, Step, state::NodeState},
     logic::{
         machine_kind::MachineKind,
+        record::{Ended, Intent},
         run_view::{
-            RunView,
+            RunPhase, RunView,
             cluster::{ClusterState, MemberState},
+            node::NodeState,
         },
+        script::Step,
         steps::Request,
     },
     runtime::ssh::host_keys::EntryLocation,
@@ -162,7 +164,7 @@ impl Context {
     pub(crate) fn needs_review(&self) -> bool {
         let changes_machines =
             self.run.has_intent(Intent::Up) || self.run.has_intent(Intent::Reset);
-        changes_machines && !self.inputs.is_approved && !self.run.went
+        changes_machines && !self.inputs.is_approved && !self.run.is_confirmed()
     }
 
     /// Whether a student follows the lab, on any machines, and even in a replay.
@@ -246,7 +248,8 @@ impl Context {
 
     /// The cluster as the previous run left it, while this run is still finding out its state.
     pub(crate) fn earlier_cluster(&self) -> Option<&ClusterState> {
-        let is_checking = self.run.has_intent(Intent::Check) || (!self.run.ready && !self.run.went);
+        let is_checking =
+            self.run.has_intent(Intent::Check) || (self.run.phase == RunPhase::Preflight);
         if self.page == PageId::Run && self.running() && is_checking {
             self.run.earlier.as_ref()
         } else {
@@ -291,7 +294,7 @@ impl Context {
     pub fn step(&self) -> Option<Step> {
         // Preflight continues after the surveys while it waits for a member that is starting.
         let is_up = self.run.has_intent(Intent::Up);
-        if is_up && self.running() && !self.run.ready && !self.run.went {
+        if is_up && self.running() && self.run.phase == RunPhase::Preflight {
             return Some(Step::Preflight);
         }
 
@@ -303,7 +306,7 @@ impl Context {
     /// pauses on that moment.
     pub(crate) fn begun_step(&self) -> Option<Step> {
         let step = self.step()?;
-        let is_between = self.page == PageId::Run && self.run.went && self.running();
+        let is_between = self.page == PageId::Run && self.run.is_confirmed() && self.running();
         if is_between && let Some(finished) = self.run.just_finished() {
             return Some(finished);
         }

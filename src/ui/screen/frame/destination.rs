@@ -3,8 +3,7 @@
 use super::PageId;
 use crate::{
     cluster::{Address, MemberName},
-    event::Step,
-    logic::findings::Diagnosis,
+    logic::{findings::Diagnosis, script::Step},
 };
 
 /// A page to open, with its parameters.

@@ -3,8 +3,7 @@
 use super::{Destination, EntryId, HandOver, dialog::shared::SharedDialog};
 use crate::{
     cluster::MemberName,
-    event::Step,
-    logic::steps::Request,
+    logic::{script::Step, steps::Request},
     runtime::{
         engine::RunCommand,
         ssh::{prompt::Reply, shell::ShellAccount},

@@ -1,6 +1,6 @@
 //! Work that the user leaves to quorate.
 
-use crate::{cluster::MemberName, event::Step};
+use crate::{cluster::MemberName, logic::script::Step};
 
 /// Lets quorate do the steps up to `step` on these nodes, or else everything that is left.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use crate::{base::sanitize, event::words::capitalize};
+use crate::base::{sanitize, words::capitalize};
 
 /// Why a job has failed: a lower-case clause, which more lines may follow. The page that shows it
 /// makes the sentence.

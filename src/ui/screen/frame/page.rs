@@ -4,7 +4,7 @@ use ratatui::{buffer::Buffer, text::Line};
 
 use super::{Context, Effect, Question, StepStatus, breadcrumbs, form::FormDriver};
 use crate::{
-    event::Step,
+    logic::script::Step,
     ui::screen::kit::{Command, KeyHint, Parts, RowWriter, Theme},
 };
 

@@ -69,7 +69,7 @@ fn word_spans(word: &str, bold: &mut bool, theme: &Theme) -> Vec<Span<'static>> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{event::Step, logic::training::lesson::lesson};
+    use crate::logic::{script::Step, training::lesson::lesson};
 
     #[test]
     fn emphasis_becomes_bold_without_its_marks() {

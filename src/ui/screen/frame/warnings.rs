@@ -3,7 +3,8 @@
 use ratatui::text::Line;
 
 use crate::{
-    event::{Finding, Severity, words::count},
+    base::words::count,
+    logic::findings::{Finding, Severity},
     ui::screen::kit::{Theme, text},
 };
 

@@ -8,8 +8,7 @@ use super::{
 };
 use crate::{
     cluster::ClusterName,
-    event::{RunEvent, Step},
-    logic::record::{Detail, Entry},
+    logic::{record::Event, script::Step},
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{
@@ -112,8 +111,8 @@ pub(crate) fn key_hint(cx: &Context, guided: &Guided) -> Option<KeyHint> {
 }
 
 pub(crate) fn toggle_commands(cx: &Context) -> Vec<Effect> {
-    let choice = Detail::CommandsChosen { are_hidden: !cx.hides_commands() };
-    vec![Effect::Send(RunCommand::Record(vec![Entry::new(RunEvent::Unknown, choice)]))]
+    let choice = Event::CommandsChosen { are_hidden: !cx.hides_commands() };
+    vec![Effect::Send(RunCommand::Record(vec![choice]))]
 }
 
 /// The summary for the terminal, if the user has left during an exam or right after it.

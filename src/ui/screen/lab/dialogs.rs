@@ -11,9 +11,9 @@ use super::{
 };
 use crate::{
     app::confirmation::{Confirmation, instruction},
+    base::words::list,
     cluster::MemberName,
-    event::{Step, words::list},
-    logic::{record::prediction::AskedQuestion, training::exercise::Exercise},
+    logic::{record::prediction::AskedQuestion, script::Step, training::exercise::Exercise},
     runtime::{
         engine::{DrillStep, RunCommand},
         fetch::offer::Offer,

@@ -9,9 +9,12 @@ use super::{Effect, LabJob, LabState, repair_shell};
 use crate::{
     base::units,
     cluster::MemberName,
-    event::{By, Hint, RunEvent, TaskOutcome, observation::NodeSeen},
     logic::{
-        record::exercise::{ExerciseAction, ExerciseId},
+        record::{
+            By, Event, Hint,
+            exercise::{ExerciseAction, ExerciseId},
+        },
+        survey::observation::NodeSeen,
         training::{
             course::Course,
             exercise::{Exercise, Progress},
@@ -286,25 +289,14 @@ fn record(cx: &Context, lab: &mut LabState, action: &ExerciseAction) -> Option<E
     // Other actions are logged only for the first node.
     let is_over = record.end.is_some() || *action == ExerciseAction::SetupFailed;
     let nodes = record.nodes.iter().take(if is_over { usize::MAX } else { 1 });
-    let entries = nodes
-        .map(|node| record.id.entry(node, action.clone(), run_event(&record.id, node, action)));
-    Some(Effect::Send(RunCommand::Record(entries.collect())))
-}
-
-/// The public event that the log pairs with `action`.
-fn run_event(id: &ExerciseId, node: &MemberName, action: &ExerciseAction) -> RunEvent {
-    match *action {
-        ExerciseAction::Helped { hint, .. } => {
-            RunEvent::Hinted { node: node.clone(), task: id.task(), hint }
+    let mut events = Vec::new();
+    for node in nodes {
+        if let ExerciseAction::Helped { hint, .. } = *action {
+            events.push(Event::Hinted { node: node.clone(), task: record.id.task(), hint });
         }
-        ExerciseAction::DoneByHand | ExerciseAction::GivenUp => RunEvent::TaskUndone {
-            node: node.clone(),
-            task: id.task(),
-            outcome: TaskOutcome::Changed,
-            took_ms: 0,
-        },
-        _ => RunEvent::Unknown,
+        events.push(record.id.event(node, action.clone()));
     }
+    Some(Effect::Send(RunCommand::Record(events)))
 }
 
 fn on_steps_passed(cx: &Context, lab: &mut LabState, passed: usize) -> Vec<Effect> {

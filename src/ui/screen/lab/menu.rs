@@ -8,8 +8,8 @@ use super::{
     exercise::{self, help},
 };
 use crate::{
-    event::{Intent, words::capitalize},
-    logic::run_view::cluster::ClusterHealth,
+    base::words::capitalize,
+    logic::{record::Intent, run_view::cluster::ClusterHealth},
     ui::screen::{
         cluster::pages::cluster::{Cluster, ClusterAction},
         frame::{

@@ -4,7 +4,7 @@
 use super::{Effect, LabDialog, LabJob, LabState};
 use crate::{
     cluster::MemberName,
-    event::{Step, state::NodeState},
+    logic::{run_view::node::NodeState, script::Step},
     runtime::fetch::offer::Offer,
     ui::screen::{
         frame::{Context, Exit, JobError},

@@ -15,10 +15,10 @@ use super::{
     pages::{by_hand::ByHand, drill},
 };
 use crate::{
-    event::Step,
     logic::{
         record::prediction::{AskedQuestion, PredictionEvent},
         run_view::predictions::Prediction,
+        script::Step,
         training::predictions::Question,
     },
     runtime::engine::RunCommand,

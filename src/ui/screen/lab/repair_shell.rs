@@ -6,9 +6,10 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::{Finding, state::NodeState},
     logic::{
+        findings::Finding,
         record::shell::ShellProgress,
+        run_view::node::NodeState,
         status::MemberStatus,
         training::exercise::{Exercise, ExerciseStep, Progress, Repair},
     },
@@ -95,7 +96,7 @@ pub(crate) fn follow_findings(cx: &Context, live: &Live, lab: &mut LabState) {
     let Some(shell) = &mut lab.shell else { return };
     let blockers =
         findings::current(cx, live).into_iter().filter(|found| found.diagnosis.is_blocker());
-    shell.faults = blockers.map(|found| found.finding).collect();
+    shell.faults = blockers.collect();
 }
 
 /// Runs the exercise's checks on the node, unless the last ones are still running.

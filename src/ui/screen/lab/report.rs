@@ -3,7 +3,7 @@
 use super::{Effect, LabDialog, LabState};
 use crate::{
     app::report_file::SavedReport,
-    event::words::count,
+    base::words::count,
     logic::machine_kind::MachineKind,
     ui::screen::frame::{Context, JobError},
 };

@@ -3,11 +3,11 @@
 use super::{Effect, LabDialog};
 use crate::{
     cluster::MemberName,
-    event::{Intent, Step, state::NodeState},
     logic::{
         machine_kind::MachineKind,
-        run_view::{credits::Credit, node_steps::StepState},
-        script::task_name,
+        record::Intent,
+        run_view::{credits::Credit, node::NodeState, node_steps::StepState},
+        script::{Step, task_name},
     },
     ui::screen::{
         frame::{Context, HandOver, RunMode},

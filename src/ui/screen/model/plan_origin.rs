@@ -39,7 +39,7 @@ impl Model {
         }
 
         // Once the plan has started, its edit is in the file.
-        let mut origin = self.origin.take().filter(|_| !self.run.went)?;
+        let mut origin = self.origin.take().filter(|_| !self.run.is_confirmed())?;
         origin.is_returning = exit == Exit::Back;
         matches!(exit, Exit::Back | Exit::Rerun | Exit::Requested).then_some(origin)
     }
@@ -63,7 +63,7 @@ impl Model {
     /// Puts the reason for a refusal under the field that has caused it. Returns whether one has.
     pub(crate) fn blame_field(&mut self) -> bool {
         let origin = self.origin.as_mut().filter(|origin| origin.page == PageId::Edit);
-        !self.cx.run.went && origin.is_some_and(|origin| origin.edit.on_refused(&self.cx))
+        !self.cx.run.is_confirmed() && origin.is_some_and(|origin| origin.edit.on_refused(&self.cx))
     }
 
     /// Tells the form why its plan has ended.

@@ -4,11 +4,10 @@ use strum::VariantArray;
 
 use crate::{
     cluster::url_login::SplitUrl,
-    event::RunEvent,
     logic::{
         machine_list,
         record::{
-            Detail, Entry,
+            Event,
             wizard::{WizardAnswers, WizardLogin, WizardNode, WizardPage},
         },
     },
@@ -27,17 +26,14 @@ use crate::{
 };
 
 /// One entry for each page, to begin the log with.
-pub fn entries(cx: &Context, answers: &Answers) -> Vec<Entry> {
+pub fn entries(cx: &Context, answers: &Answers) -> Vec<Event> {
     let nodes = logged_nodes(cx, answers);
     let mut etcd = answers.etcd.to_saved();
     // A draft marks where a mirror's login was, and a replay must not ask for it.
     etcd.source = SplitUrl::new(&etcd.source).public;
 
     let logged = |page| WizardAnswers { page, nodes: nodes.clone(), etcd: etcd.clone() };
-    WizardPage::VARIANTS
-        .iter()
-        .map(|page| Entry::new(RunEvent::Unknown, Detail::Wizard(logged(*page))))
-        .collect()
+    WizardPage::VARIANTS.iter().map(|page| Event::Wizard(logged(*page))).collect()
 }
 
 fn logged_nodes(cx: &Context, answers: &Answers) -> Vec<WizardNode> {

@@ -2,8 +2,10 @@
 
 use crate::{
     cluster::MemberName,
-    event::{Step, state::NodeState},
-    logic::run_view::node_steps::StepState,
+    logic::{
+        run_view::{node::NodeState, node_steps::StepState},
+        script::Step,
+    },
     runtime::engine::RunCommand,
     ui::screen::frame::{Context, Destination, Effect, HandOver, PageId},
 };

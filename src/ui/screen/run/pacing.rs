@@ -1,7 +1,7 @@
 //! Pausing a run between its steps.
 
 use super::Effect;
-use crate::{event::Step, runtime::engine::RunCommand, ui::screen::frame::Context};
+use crate::{logic::script::Step, runtime::engine::RunCommand, ui::screen::frame::Context};
 
 #[derive(Debug, Default)]
 pub struct Pacing {

@@ -2,9 +2,11 @@
 
 use crate::{
     cluster::MemberName,
-    event::state::{Link, NodeState},
     logic::{
-        run_view::cluster::ClusterHealth,
+        run_view::{
+            cluster::ClusterHealth,
+            node::{Link, NodeState},
+        },
         status::{DownCause, Health, MemberStatus, Obstacle, Status},
         survey::MemberAnswer,
     },

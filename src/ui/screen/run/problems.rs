@@ -4,15 +4,16 @@ use std::collections::BTreeSet;
 
 use super::findings;
 use crate::{
+    base::words::list,
     cluster::MemberName,
-    event::{
-        Ended, Finding, Step, TaskOutcome,
-        state::{Link, NodeState},
-        words::list,
-    },
     logic::{
-        findings::{Diagnosis, Fix, Tag, has_tag, placeholder},
-        run_view::RunView,
+        findings::{Diagnosis, Finding, Fix, Tag, has_tag, placeholder},
+        record::{Ended, TaskOutcome},
+        run_view::{
+            RunView,
+            node::{Link, NodeState},
+        },
+        script::Step,
     },
     ui::screen::frame::{Context, command_line},
 };
@@ -79,16 +80,15 @@ fn blocking_findings(run: &RunView) -> Vec<Problem> {
     let mut blockers: Vec<_> = run.blockers().collect();
     // Findings with a fix that continues without the lost members come first: that fix is more
     // useful than the report that a machine is unreachable.
-    blockers.sort_by_key(|finding| {
-        run.diagnosis(finding).fixes().iter().all(|fix| fix.gone().is_empty())
-    });
+    blockers
+        .sort_by_key(|finding| finding.diagnosis.fixes().iter().all(|fix| fix.gone().is_empty()));
     blockers
         .into_iter()
         .map(|finding| {
-            let found = findings::for_page(run, finding);
+            let found = findings::for_page(finding);
             let manual_repair =
-                Some(found.diagnosis).filter(|fault| !fault.manual_steps().is_empty());
-            Problem { manual_repair, ..Problem::from(&found.finding) }
+                Some(found.diagnosis.clone()).filter(|fault| !fault.manual_steps().is_empty());
+            Problem { manual_repair, ..Problem::from(&found) }
         })
         .collect()
 }
@@ -146,7 +146,8 @@ pub fn replaceable_node(cx: &Context) -> Option<MemberName> {
 pub fn describe_changes(cx: &Context) -> String {
     let run = &cx.run;
     let by_hand: BTreeSet<_> = run.by_hand.checklists().map(|(node, _)| node).collect();
-    let is_all_by_hand = !run.went || (run.changes.is_empty() && run.changed_steps().is_empty());
+    let is_all_by_hand =
+        !run.is_confirmed() || (run.changes.is_empty() && run.changed_steps().is_empty());
     if is_all_by_hand && !by_hand.is_empty() {
         return format!("whatever you changed by hand on {}.", list(&Vec::from_iter(by_hand)));
     }
@@ -154,7 +155,7 @@ pub fn describe_changes(cx: &Context) -> String {
         return "nothing. Only read-only commands ran.".to_owned();
     }
 
-    if let Some(state) = run.final_state().map(|finding| run.diagnosis(finding))
+    if let Some(state) = run.final_state().map(|finding| &finding.diagnosis)
         && let Some(done) = state.value(placeholder::done)
         && let Some(members) = state.value(placeholder::members)
     {

@@ -46,7 +46,7 @@ fn on_interrupt(model: &mut Model) -> Vec<Effect> {
 
     let is_prompt = model.dialogs.front().is_some_and(|open| open.prompt().is_some());
     let effects = close(model, Answer::Closed);
-    if model.running() && (model.run.went || is_prompt) {
+    if model.running() && (model.run.is_confirmed() || is_prompt) {
         model.ask(SharedDialog::Stop);
     }
     effects

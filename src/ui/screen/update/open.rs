@@ -1,7 +1,7 @@
 //! Opens the page that an [`Effect::Open`] names.
 
 use crate::{
-    event::Step,
+    logic::script::Step,
     ui::screen::{
         Destination, Model, PageId,
         cluster::{live::folder, pages::commands::Commands},

@@ -3,7 +3,7 @@
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use crate::{
-    event::Step,
+    logic::script::Step,
     ui::screen::{
         Model, Overlay,
         kit::{

@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use crate::{
-    event::{Ended, Intent, RunEvent, drill::Drilled},
     logic::{
-        record::{Detail, Record},
+        record::{Ended, Event, Intent, Record, drill::Drilled},
         run_view::cluster::ClusterHealth,
     },
     ui::screen::{
@@ -24,38 +23,38 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
     // `RunEnded` must not reopen the result if `Judged` has already shown it.
     let had_verdict = model.run.ended.is_some();
     model.run.apply(record);
-    if let Some(Detail::Prediction(event)) = record.detail.as_deref() {
+    if let Event::Prediction(event) = &record.event {
         predictions::on_recorded(&mut model.lab, event);
     }
 
     match &record.event {
         // The user is back from a plan, and the page needs its data again.
-        RunEvent::RunStarted(_) if model.page.is_below_cluster() => {
+        Event::RunStarted(_) if model.page.is_below_cluster() => {
             return vec![Effect::Open(Destination::Page(model.page))];
         }
         // The progress of a check would give the fault of an exercise away.
-        RunEvent::RunStarted(started)
+        Event::RunStarted(started)
             if started.intent == Intent::Check && is_searching_for_cause(model) =>
         {
             return vec![Effect::Open(Destination::Page(PageId::Cluster))];
         }
-        RunEvent::Ready if model.run.went && model.run.starts_over() => {
+        Event::Ready if model.run.is_confirmed() && model.run.starts_over() => {
             return vec![Effect::Open(Destination::Page(PageId::Guided))];
         }
-        RunEvent::Ready => {
+        Event::Ready => {
             if let Some(effect) = on_ready(model) {
                 return vec![effect];
             }
         }
-        RunEvent::RunStarted(_) | RunEvent::TaskStarted { .. }
+        Event::RunStarted(_) | Event::TaskStarted { .. }
             if model.page == PageId::Run && model.overlay.is_none() =>
         {
             model.select_busy_node();
         }
-        RunEvent::Went if model.page == PageId::Review => model.page = PageId::Run,
-        RunEvent::Drill { what: Drilled::Ended } => model.pages.lab.drill.on_ended(),
-        RunEvent::Judged { ended } => return on_verdict(model, *ended, record.ms),
-        RunEvent::RunEnded { .. } if !had_verdict => return show_result(model),
+        Event::Went if model.page == PageId::Review => model.page = PageId::Run,
+        Event::Drill { what: Drilled::Ended } => model.pages.lab.drill.on_ended(),
+        Event::Judged { ended, .. } => return on_verdict(model, *ended, record.ms),
+        Event::RunEnded { .. } if !had_verdict => return show_result(model),
         _ => {}
     }
 
@@ -139,7 +138,7 @@ fn plan_would_reveal_fault(model: &Model) -> bool {
     is_from_welcome
         && is_searching_for_cause(model)
         && model.run.has_intent(Intent::Up)
-        && !model.run.went
+        && !model.run.is_confirmed()
 }
 
 /// Whether this run resets the cluster, so that the review comes next.

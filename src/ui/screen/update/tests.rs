@@ -6,26 +6,20 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::*;
 use crate::{
-    cluster::{ClusterId, MemberId, MemberName, Secret},
-    event::{
-        Ended, Intent, MemberPlan, RunEvent, RunStarted, Step, StepOutcome, TaskId, TaskPlan,
-        step::By,
-    },
+    cluster::{MemberId, MemberName, MemberPlan, Secret},
     logic::{
         findings::{Diagnosis, Key as FindingKey, found, values},
-        record::Record,
+        record::{By, Ended, Event, Intent, Record, RunStarted, StepOutcome},
+        script::{Step, TaskId, TaskPlan},
     },
-    runtime::{
-        history::run_log_reader::parse_event,
-        ssh::prompt::{Prompt, Reply},
-    },
+    runtime::ssh::prompt::{Prompt, Reply},
     ui::screen::{
         Capabilities, Context, RunMode, frame::RunInputs, key_hints, kit::keymap::key_of,
         model::pages::Pages, view::exit_summary,
     },
 };
 
-fn send_event(model: &mut Model, ms: u64, event: RunEvent) -> Vec<Effect> {
+fn send_event(model: &mut Model, ms: u64, event: Event) -> Vec<Effect> {
     update(model, Msg::Run(Box::new(Record::new(ms, event))))
 }
 
@@ -59,34 +53,17 @@ fn ready_model_in(context: Context) -> Model {
         id: MemberId(1),
     });
 
-    let started = RunStarted {
-        format: 1,
-        quorate: "0.1.0".to_owned(),
-        at: "2026-11-22T12:03:00Z".to_owned(),
-        intent: Intent::Up,
-        practice: false,
-        cluster: "c".parse().unwrap(),
-        cluster_id: ClusterId(2),
-        token: None,
-        members: members.to_vec(),
-        steps: Step::BOOTSTRAP.to_vec(),
-        frame: String::new(),
-    };
-    send_event(&mut model, 0, RunEvent::RunStarted(started));
+    let started = RunStarted::sample(Intent::Up, &members);
+    send_event(&mut model, 0, Event::RunStarted(Box::new(started)));
 
     for node in ["n1", "n2"] {
         let node = node.parse().unwrap();
         let outcome = StepOutcome::Done;
-        let ended = RunEvent::StepEnded {
-            node,
-            step: Step::Preflight,
-            outcome,
-            took_ms: 1,
-            by: By::Quorate,
-        };
+        let ended =
+            Event::StepEnded { node, step: Step::Preflight, outcome, took_ms: 1, by: By::Quorate };
         send_event(&mut model, 1, ended);
     }
-    send_event(&mut model, 2, RunEvent::Ready);
+    send_event(&mut model, 2, Event::Ready);
     model
 }
 
@@ -94,7 +71,7 @@ fn ready_model_in(context: Context) -> Model {
 fn running_model() -> Model {
     let mut model = ready_model(RunMode::Live);
     model.page = PageId::Run;
-    send_event(&mut model, 3, RunEvent::Went);
+    send_event(&mut model, 3, Event::Went);
     model
 }
 
@@ -150,7 +127,7 @@ fn the_first_ctrl_c_only_asks_and_the_third_stops_at_once() {
     assert!(model.dialogs.front().is_some_and(OpenDialog::is_stop));
     let stop = ctrl_c(&mut model);
     assert!(matches!(stop.as_slice(), [Effect::Send(RunCommand::Stop { at_once: false })]));
-    send_event(&mut model, 4, RunEvent::StopAsked { at_once: false });
+    send_event(&mut model, 4, Event::StopAsked { at_once: false, finishes_first: false });
     let stop = ctrl_c(&mut model);
     assert!(matches!(stop.as_slice(), [Effect::Send(RunCommand::Stop { at_once: true })]));
 }
@@ -172,7 +149,7 @@ fn p_pauses_all_nodes_and_a_second_p_continues() {
     send_event(
         &mut model,
         4,
-        RunEvent::StepStarted { node: "n1".parse().unwrap(), step: Step::Install },
+        Event::StepStarted { node: "n1".parse().unwrap(), step: Step::Install },
     );
     let effects = press(&mut model, KeyCode::Char('p'));
     let [Effect::Send(RunCommand::RunUntil { nodes, step })] = effects.as_slice() else {
@@ -200,7 +177,11 @@ fn every_end_of_a_run_opens_the_cluster_page() {
     {
         let mut model = running_model();
         press(&mut model, KeyCode::Char('q'));
-        send_event(&mut model, 9, RunEvent::RunEnded { ended });
+        send_event(
+            &mut model,
+            9,
+            Event::RunEnded { ended, continue_with: None, has_proved_data_equal: false },
+        );
         assert_eq!(model.page, PageId::Cluster, "{ended:?}");
         assert!(model.dialogs.is_empty(), "there is nothing to stop any more");
         assert!(model.redraw_after().is_none(), "nothing moves any more");
@@ -307,7 +288,15 @@ fn closing_a_shell_returns_to_where_it_was_opened() {
     let mut model = running_model();
     assert!(press(&mut model, KeyCode::Char('s')).is_empty(), "no shell without the capability");
     model.capabilities.shell = true;
-    send_event(&mut model, 9, RunEvent::RunEnded { ended: Ended::Incomplete });
+    send_event(
+        &mut model,
+        9,
+        Event::RunEnded {
+            ended: Ended::Incomplete,
+            continue_with: None,
+            has_proved_data_equal: false,
+        },
+    );
     let effects = press_alone(&mut model, 's');
     assert!(matches!(effects.as_slice(), [Effect::OpenShell { .. }]));
     let typed = ctrl_c(&mut model);
@@ -320,7 +309,11 @@ fn closing_a_shell_returns_to_where_it_was_opened() {
     let mut model = running_model();
     model.capabilities.shell = true;
     press(&mut model, KeyCode::Char('s'));
-    send_event(&mut model, 9, RunEvent::RunEnded { ended: Ended::Well });
+    send_event(
+        &mut model,
+        9,
+        Event::RunEnded { ended: Ended::Well, continue_with: None, has_proved_data_equal: false },
+    );
     assert_eq!(model.page, PageId::ByHand, "the shell stays while it is typed into");
     press(&mut model, KeyCode::F(2));
     press(&mut model, KeyCode::Enter);
@@ -345,10 +338,21 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
     let outcome = StepOutcome::Failed;
 
     for run_event in [
-        RunEvent::StepStarted { node: node.clone(), step },
-        RunEvent::Planned { node: node.clone(), step, tasks: vec![task] },
-        RunEvent::StepEnded { node: node.clone(), step, outcome, took_ms: 1, by },
-        RunEvent::Judged { ended: Ended::Incomplete },
+        Event::StepStarted { node: node.clone(), step },
+        Event::Planned {
+            node: node.clone(),
+            step,
+            tasks: vec![task],
+            commands: Default::default(),
+            mode: None,
+            settings: None,
+        },
+        Event::StepEnded { node: node.clone(), step, outcome, took_ms: 1, by },
+        Event::Judged {
+            ended: Ended::Incomplete,
+            continue_with: None,
+            has_proved_data_equal: false,
+        },
     ] {
         send_event(&mut model, 9, run_event);
     }
@@ -362,8 +366,8 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
     };
     assert_eq!(nodes.as_slice(), std::slice::from_ref(&node));
 
-    send_event(&mut model, 10, RunEvent::Watching { node: node.clone(), step, look: None });
-    send_event(&mut model, 11, RunEvent::Watched { node, step, wrong: None });
+    send_event(&mut model, 10, Event::Watching { node: node.clone(), step, look: None });
+    send_event(&mut model, 11, Event::Watched { node, step, wrong: None });
     press(&mut model, KeyCode::F(2));
     let effects = press(&mut model, KeyCode::Char('h'));
     assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::RecordHint { .. })]));
@@ -396,7 +400,7 @@ fn u_undoes_a_step_after_confirmation() {
     let mut model = running_model();
     model.page = PageId::Guided;
     model.pages.run.guided.step = Some(Step::Certificates);
-    let ended = |node: &str| RunEvent::StepEnded {
+    let ended = |node: &str| Event::StepEnded {
         node: node.parse().unwrap(),
         step: Step::Certificates,
         outcome: StepOutcome::Done,
@@ -433,18 +437,18 @@ fn every_hint_has_a_key_on_every_page() {
 
 #[test]
 fn a_check_with_findings_offers_the_repair() {
-    let log = include_str!("../../../../tests/fixtures/logs/v1-check.ndjson");
+    let log = include_str!("../../../../tests/fixtures/screens/agrees.ndjson");
     let checked = |outcome| {
         let mut model = Model::from(Context {
             capabilities: Capabilities::for_intent(Intent::Check),
             ..Context::default()
         });
         for line in log.lines() {
-            let record: Record = parse_event(line).unwrap();
+            let record: Record = serde_json::from_str(line).unwrap();
             send_event(&mut model, record.ms, record.event);
         }
         assert_eq!(model.page, PageId::Cluster);
-        model.run.state.nodes[0].ended.push((Step::Configure, outcome, 1));
+        model.run.nodes[0].ended.push((Step::Configure, outcome, 1));
         press(&mut model, KeyCode::Enter)
     };
     let repairs = |effects: Vec<Effect>| matches!(effects[..], [Effect::Exit(Exit::Repair)]);
@@ -456,11 +460,15 @@ fn a_check_with_findings_offers_the_repair() {
 fn a_reset_that_leaves_the_lock_ends_with_the_remedy_instead_of_a_new_setup() {
     let finish_reset = |warning: Option<Diagnosis>| {
         let mut model = running_model();
-        model.run.state.started.as_mut().unwrap().intent = Intent::Reset;
+        model.run.started.as_mut().unwrap().intent = Intent::Reset;
         if let Some(warning) = warning {
-            send_event(&mut model, 4, RunEvent::Found { finding: warning.finding() });
+            send_event(&mut model, 4, warning.into());
         }
-        let effects = send_event(&mut model, 5, RunEvent::Judged { ended: Ended::Well });
+        let effects = send_event(
+            &mut model,
+            5,
+            Event::Judged { ended: Ended::Well, continue_with: None, has_proved_data_equal: false },
+        );
         (effects, exit_summary::lines(&model).join("\n"))
     };
 

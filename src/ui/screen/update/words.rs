@@ -4,17 +4,20 @@
 use std::{mem::take, time::Duration};
 
 use super::{keys, on_command, pager, paste};
-use crate::ui::screen::{
-    Model, PageId,
-    frame::dialog::ChoiceKind,
-    kit::{
-        Command,
-        keymap::command_for_char,
-        outline::{Control, Outline},
-        word::Word,
+use crate::{
+    logic::run_view::RunPhase,
+    ui::screen::{
+        Model, PageId,
+        frame::dialog::ChoiceKind,
+        kit::{
+            Command,
+            keymap::command_for_char,
+            outline::{Control, Outline},
+            word::Word,
+        },
+        model::{Effect, pages::page, status_line},
+        wizard::order,
     },
-    model::{Effect, pages::page, status_line},
-    wizard::order,
 };
 
 /// How long a letter such as `q` waits for a second character, where users expect a field.
@@ -99,7 +102,7 @@ fn may_select_by_number(model: &Model, position: usize) -> bool {
 
 /// Whether `command` has to wait: it cannot be undone, and its letter may well begin a word.
 fn is_delayed(model: &Model, command: Command) -> bool {
-    let is_connecting = model.page == PageId::Run && !model.run.ready && !model.run.went;
+    let is_connecting = model.page == PageId::Run && model.run.phase == RunPhase::Preflight;
     let has_question = order::is_open(model) || page!(model, question()).is_some();
     let is_final = matches!(
         command,

@@ -1,11 +1,11 @@
 //! The summary that stays in the terminal when the screen is closed.
 
 use crate::{
-    base::units,
+    base::{units, words::number},
     cluster::ClusterName,
-    event::{Finding, Intent, words::number},
     logic::{
-        findings::{FindingId, ManualStep},
+        findings::{Finding, FindingId, ManualStep},
+        record::Intent,
         run_view::verdict::{Proof, RunVerdict},
     },
     ui::screen::{

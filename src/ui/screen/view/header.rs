@@ -7,9 +7,12 @@ use ratatui::{
 };
 
 use crate::{
-    base::units,
-    event::{Intent, Step, words::count},
-    logic::run_view::cluster::ClusterHealth,
+    base::{units, words::count},
+    logic::{
+        record::Intent,
+        run_view::{RunPhase, cluster::ClusterHealth},
+        script::Step,
+    },
     ui::screen::{
         Model, PageId, RunMode, StepStatus,
         cluster::{
@@ -141,7 +144,7 @@ fn time_note(model: &Model) -> String {
 fn badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
     let run = &model.run;
     let is_checking =
-        model.running() && (run.has_intent(Intent::Check) || (!run.ready && !run.went));
+        model.running() && (run.has_intent(Intent::Check) || (run.phase == RunPhase::Preflight));
     let is_unverified = run.has_intent(Intent::Up)
         && !model.succeeded()
         && run.status.is_none()

@@ -8,8 +8,8 @@ use super::{
     save,
 };
 use crate::{
+    base::words::list,
     cluster::Address,
-    event::words::list,
     logic::{machine_list::MachineList, student::Student},
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey},
     ui::screen::frame::{

@@ -1,9 +1,10 @@
 //! This computer has no network while a run checks or changes the cluster.
 
 use quorate::{
-    event::{By, Ended, Intent, RunEvent, Step, StepOutcome},
     logic::{
         findings::{Key, found, values},
+        record::{By, Ended, Event, Intent, StepOutcome},
+        script::Step,
         status::Reach,
     },
     ui::screen::{Context, Effect, Exit, JobResult, Model, RunMode},
@@ -27,15 +28,18 @@ fn without_logins(intent: Intent) -> Scene {
     let cx = Context { window: (80, 24), mode: RunMode::Live, capabilities, ..Context::default() };
     scene.model = Model::from(cx);
 
-    emit(&mut scene.model, RunEvent::RunStarted(started.clone()));
+    emit(&mut scene.model, Event::RunStarted(Box::new(started.clone())));
     for node in started.members.into_iter().map(|member| member.name) {
         let finding = found(Key::NO_WAY_IN, Some(&node), values!(reason = "no answer"));
         emit(&mut scene.model, finding.with_remedy_of(Key::NO_WAY_IN_ALL));
         let (step, outcome, by) = (Step::Preflight, StepOutcome::Failed, By::Quorate);
-        emit(&mut scene.model, RunEvent::StepEnded { node, step, outcome, took_ms: 0, by });
+        emit(&mut scene.model, Event::StepEnded { node, step, outcome, took_ms: 0, by });
     }
     let ended = if intent == Intent::Check { Ended::Incomplete } else { Ended::Refused };
-    emit(&mut scene.model, RunEvent::Judged { ended });
+    emit(
+        &mut scene.model,
+        Event::Judged { ended, continue_with: None, has_proved_data_equal: false },
+    );
     scene
 }
 

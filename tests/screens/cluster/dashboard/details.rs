@@ -144,8 +144,8 @@ fn a_tick_needs_its_evidence() {
             scene.model.run.apply_poll_during_run(0, &status);
         },
         |scene| scene.model.run.has_proved_data_equal = false,
-        |scene| scene.model.run.state.nodes[1].paths.clear(),
-        |scene| scene.model.run.state.read_by = None,
+        |scene| scene.model.run.nodes[1].paths.clear(),
+        |scene| scene.model.run.read_by = None,
     ];
     for (tick, remove) in TICKS.into_iter().zip(removals) {
         let mut scene = Scene::new(3, SHORT);

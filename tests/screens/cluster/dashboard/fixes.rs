@@ -37,7 +37,7 @@ fn with_fault(signs: &str, diagnoses: impl IntoIterator<Item = Diagnosis>) -> Sc
     scene.model.mode = RunMode::Live;
     assert!(starts_check(&scene.poll(signs)));
 
-    let findings = diagnoses.into_iter().map(|found| found.for_cluster("pg").into()).collect();
+    let findings = diagnoses.into_iter().map(|found| found.for_cluster("pg").finding()).collect();
     scene.finish(JobResult::Cluster(ClusterResult::RepairChecked(RepairOptions {
         findings,
         ..RepairOptions::default()

@@ -3,7 +3,7 @@
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::application::Application,
-    event::{Ended, Intent},
+    logic::record::{Ended, Intent},
     ui::screen::{
         Effect, Exit, JobResult, Msg, PageId, RunMode,
         cluster::{
@@ -83,8 +83,8 @@ fn a_failed_check_shows_no_menu_that_its_first_poll_would_replace() {
     let mut scene = for_patroni();
     let status = scene.status("++x");
     let run = &mut scene.model.run;
-    run.state.started.as_mut().expect("a run").intent = Intent::Check;
-    run.state.ended = Some(Ended::Incomplete);
+    run.started.as_mut().expect("a run").intent = Intent::Check;
+    run.ended = Some(Ended::Incomplete);
     run.was_running = true;
     run.apply_poll_during_run(0, &status);
 
@@ -101,7 +101,7 @@ fn a_failed_check_shows_no_menu_that_its_first_poll_would_replace() {
 #[test]
 fn a_poll_during_a_run_selects_nothing() {
     let mut scene = for_patroni();
-    let ended = scene.model.run.state.ended.take();
+    let ended = scene.model.run.ended.take();
     scene.model.page = PageId::Guided;
     assert!(
         scene.model.running()
@@ -110,7 +110,7 @@ fn a_poll_during_a_run_selects_nothing() {
     for signs in ["++x", "+++"] {
         scene.finish(JobResult::Refreshed(Box::new(scene.status(signs))));
     }
-    (scene.model.run.state.ended, scene.model.page) = (ended, PageId::Cluster);
+    (scene.model.run.ended, scene.model.page) = (ended, PageId::Cluster);
     assert_shows(&scene.model, &["▸ Connect Patroni"], &[]);
 }
 

@@ -3,15 +3,15 @@
 use std::time::Duration;
 
 use quorate::{
-    cluster::{MemberId, quorum},
-    event::{
-        Ended, MemberPlan, Observation, RunEvent,
-        observation::{KnownMember, PathSeen},
-    },
+    cluster::{MemberId, MemberPlan, quorum},
     logic::{
-        record::{Detail, Entry, Record},
+        record::{Ended, Event, Observation, Record},
         status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Reach, Status},
-        survey::{MemberAnswer, journal::JournalTail},
+        survey::{
+            MemberAnswer,
+            journal::JournalTail,
+            observation::{KnownMember, PathSeen},
+        },
     },
     ui::screen::{
         Capabilities, Context, Effect, Job, JobResult, Model, Msg, RunMode,
@@ -95,14 +95,14 @@ impl Scene {
             ..Context::default()
         };
         let mut model = Model::from(cx);
-        let mut entries: Vec<Entry> = vec![RunEvent::RunStarted(started).into()];
-        entries.extend([Entry::new(RunEvent::Unknown, Detail::NoCluster), RunEvent::Went.into()]);
-        entries.extend(observations.into_iter().map(|what| Entry::from(RunEvent::Seen { what })));
-        let verdict = RunEvent::Judged { ended: Ended::Well };
-        entries.push(if count > 1 {
-            Entry::new(verdict, Detail::DataEqual)
-        } else {
-            verdict.into()
+        let mut entries: Vec<Event> = vec![Event::RunStarted(Box::new(started))];
+        entries.extend([Event::NoCluster, Event::Went.into()]);
+        entries.extend(observations.into_iter().map(|what| Event::from(Event::Seen { what })));
+        let has_proved_data_equal = count > 1;
+        entries.push(Event::Judged {
+            ended: Ended::Well,
+            continue_with: None,
+            has_proved_data_equal,
         });
         for entry in entries {
             update(&mut model, Msg::Run(Box::new(Record::new(0, entry))));
@@ -180,7 +180,7 @@ impl Scene {
         let (from, to, address) = (from.name.clone(), to.name.clone(), to.address);
         let path = PathSeen { from, to, address, fault: Some("timed out".to_owned()), took_us: 1 };
         let record =
-            Record::new(self.model.clock_ms(), RunEvent::Seen { what: Observation::Path(path) });
+            Record::new(self.model.clock_ms(), Event::Seen { what: Observation::Path(path) });
         update(&mut self.model, Msg::Run(Box::new(record)));
     }
 

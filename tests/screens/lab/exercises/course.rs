@@ -121,7 +121,7 @@ fn a_teachers_longest_texts_can_be_read_to_their_end_at_80_by_24() {
 fn on_own_machines() -> Lab {
     let mut lab = Lab::new(HEALTHY);
     lab.model.mode = RunMode::Live;
-    lab.model.run.course = Some(Box::new(lab.model.inputs.course.syllabus.clone()));
+    lab.model.run.course = Some(lab.model.inputs.course.syllabus.clone());
     lab
 }
 

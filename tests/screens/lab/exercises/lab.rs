@@ -5,9 +5,8 @@ use std::time::Duration;
 use crossterm::event::KeyCode::{self, Down, Enter};
 use quorate::{
     cluster::MemberName,
-    event::{Intent, RunEvent},
     logic::{
-        record::{Entry, Record, exercise::ExerciseAction},
+        record::{Event, Intent, Record, exercise::ExerciseAction},
         training::{
             course::Course,
             exercise::{Exercise, Progress},
@@ -87,7 +86,7 @@ impl Lab {
         }
     }
 
-    fn emit(&mut self, entry: impl Into<Entry>) {
+    fn emit(&mut self, entry: impl Into<Event>) {
         let ms = u64::try_from(self.model.now.as_millis()).expect("a short test");
         let record = Record::new(ms, entry);
         self.log.push(record.clone());
@@ -168,7 +167,7 @@ impl Lab {
         for node in &record.nodes {
             let setting_up = ExerciseAction::SettingUp { title: record.title.clone() };
             for action in [setting_up, ExerciseAction::SetUp] {
-                self.emit(record.id.entry(node, action, RunEvent::Unknown));
+                self.emit(record.id.event(node, action));
             }
         }
     }

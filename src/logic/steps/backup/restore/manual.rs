@@ -3,10 +3,9 @@
 use super::{FAILURE, staged_dir, staged_variables};
 use crate::{
     cluster::{EtcdVersion, Identity, releases::Feature},
-    event::Step,
     logic::{
         script::{
-            Script, Task,
+            Script, Step, Task,
             layout::{self, quoted_data_dir},
             quote, task_name,
         },

@@ -5,9 +5,10 @@ use std::time::Duration;
 use super::{Deb, PeerCopy};
 use crate::{
     cluster::MemberName,
-    event::Step,
     logic::{
-        script::{LocalFile, Script, ScriptBuilder, Task, here_doc, move_aside, quote, task_name},
+        script::{
+            LocalFile, Script, ScriptBuilder, Step, Task, here_doc, move_aside, quote, task_name,
+        },
         steps::{
             files::{probe_content, write_atomically},
             install::apt::{self, INSTALLED_PROBE},

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::{architecture, archive_name, missing_release, replaces_package};
 use crate::{
+    base::words,
     cluster::{Cluster, EtcdVersion, MemberName, etcd::Source, releases::Feature},
-    event::words,
     logic::{
         findings::{Diagnosis, Key, found, journal, values},
         steps::{NodeContext, NodeFiles, NodeInputs, SurveyedNode},

@@ -3,9 +3,10 @@
 
 use crate::{
     cluster::{Cluster, Digest, file::DATA_DIR},
-    event::Step,
     logic::{
-        script::{Script, ScriptBuilder, Task, layout::LOCAL_UNIT_PATH, move_aside, task_name},
+        script::{
+            Script, ScriptBuilder, Step, Task, layout::LOCAL_UNIT_PATH, move_aside, task_name,
+        },
         steps::{
             NodeContext,
             files::{REMOVE_GENERATED, cat, probe_content, write_atomically},

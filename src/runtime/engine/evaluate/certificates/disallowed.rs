@@ -5,8 +5,8 @@
 use std::collections::BTreeMap;
 
 use crate::{
+    base::words::list,
     cluster::{MemberName, defaults::LOCALHOST, etcd::variable},
-    event::words::list,
     logic::{
         findings::{Diagnosis, Key, found, values},
         steps::{NodeFiles, OperationKind, SurveyedNode, configure::env_file},

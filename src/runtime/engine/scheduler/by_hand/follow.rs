@@ -12,10 +12,9 @@ use std::collections::BTreeSet;
 use super::{ManualAction, ManualStep, OpenSteps, Polling};
 use crate::{
     cluster::MemberName,
-    event::{RunEvent, Step, TaskId},
     logic::{
-        record::{Detail, Entry, guidance::ManualMode},
-        script::task_name,
+        record::{Event, guidance::ManualMode},
+        script::{Step, TaskId, task_name},
         steps::{NodeContext, setup_tasks},
     },
     runtime::engine::{
@@ -93,7 +92,7 @@ fn step_before(step: Step) -> Step {
 
 impl RunProgress {
     /// Follows the user from now on, with `node` on their screen.
-    pub fn select(&mut self, node: MemberName) -> Option<Entry> {
+    pub fn select(&mut self, node: MemberName) -> Option<Event> {
         if let Some(watch) = self.nodes.get_mut(&node)?.manual_step_mut() {
             watch.due = true;
         }
@@ -105,7 +104,7 @@ impl RunProgress {
         }
 
         let is_first = self.polling.selected.replace(node).is_none();
-        is_first.then(|| Entry::new(RunEvent::Unknown, Detail::Following))
+        is_first.then(|| Event::Following)
     }
 
     /// Whether the run itself chooses the manual steps of this node.
@@ -139,7 +138,7 @@ impl RunProgress {
         config: &RunConfig,
         node: &MemberName,
         step: Step,
-    ) -> Vec<Entry> {
+    ) -> Vec<Event> {
         let mode = self.manual_mode(config);
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         progress.by_hand.get_or_insert_default().step = Some(ManualStep::new(step, mode));
@@ -181,7 +180,7 @@ impl RunProgress {
         &mut self,
         node: &MemberName,
         found: Option<BTreeSet<Step>>,
-    ) -> Vec<Entry> {
+    ) -> Vec<Event> {
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         let work = progress.by_hand.get_or_insert_default();
         let is_first = work.open_steps.is_none();
@@ -201,7 +200,7 @@ impl RunProgress {
         if !is_first && let Some(broken) = steps.difference(&before).next() {
             self.return_to(node, *broken);
         }
-        vec![Entry::new(RunEvent::Unknown, Detail::OpenSteps { node: node.clone(), steps })]
+        vec![Event::OpenSteps { node: node.clone(), steps }]
     }
 
     /// Reopens a finished step that the user has broken, unless the member has joined its cluster.

@@ -6,12 +6,11 @@
 use super::{ManualAction, ManualStep, Polling, Turn};
 use crate::{
     cluster::MemberName,
-    event::{By, RunEvent, Step, StepOutcome, TaskId, TaskOutcome, state::Link},
     logic::{
         diagnose::common_mistakes,
-        record::{Detail, Entry, guidance::ManualMode},
-        run_view::RunView,
-        script::{Task, task_name},
+        record::{By, Event, StepOutcome, TaskOutcome, guidance::ManualMode},
+        run_view::{RunView, node::Link},
+        script::{Step, Task, TaskId, task_name},
         steps::verify,
         training::manual::{self, Assistance, ShellUser},
     },
@@ -62,7 +61,7 @@ impl RunProgress {
         nodes: &[MemberName],
         step: Step,
         mode: ManualMode,
-    ) -> Vec<Entry> {
+    ) -> Vec<Event> {
         let in_round = self.round().is_some_and(|round| round.steps.contains(&step));
         let is_possible = if self.is_changing() {
             in_round && self.is_changing_by_hand()
@@ -99,7 +98,7 @@ impl RunProgress {
     }
 
     /// Checks Verify again, now that the user has listed the members.
-    pub fn accept_member_list(&mut self) -> Vec<Entry> {
+    pub fn accept_member_list(&mut self) -> Vec<Event> {
         // The list names members that have never run, too.
         if self.nodes.values().any(|progress| progress.step < Step::Start) {
             return Vec::new();
@@ -127,7 +126,7 @@ impl RunProgress {
         config: &RunConfig,
         view: &RunView,
         node: &MemberName,
-    ) -> Vec<Entry> {
+    ) -> Vec<Event> {
         let Some(progress) = self.nodes.get(node) else { return Vec::new() };
         let Some(&ManualStep { step, mode, .. }) = progress.manual_step() else {
             return Vec::new();
@@ -169,7 +168,7 @@ impl RunProgress {
 
         if is_open && !progress.tasks.announced {
             progress.tasks.announced = true;
-            vec![RunEvent::StepStarted { node: node.clone(), step }.into(), planned]
+            vec![Event::StepStarted { node: node.clone(), step }.into(), planned]
         } else {
             vec![planned]
         }
@@ -195,7 +194,7 @@ impl RunProgress {
         config: &RunConfig,
         node: &MemberName,
         step: Step,
-    ) -> Vec<Entry> {
+    ) -> Vec<Event> {
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         debug_assert!(config.is_mutating(), "read-only runs have no manual steps");
         let watch = progress.manual_step().cloned();
@@ -211,22 +210,21 @@ impl RunProgress {
     }
 }
 
-fn checklist_entry(node: &MemberName, step: Step, mode: ManualMode, tasks: &[Task]) -> Entry {
+fn checklist_entry(node: &MemberName, step: Step, mode: ManualMode, tasks: &[Task]) -> Event {
     let commands =
         tasks.iter().filter_map(|task| Some((task.id.name.clone(), task.command.clone()?)));
-    let checklist = Detail::Checklist { commands: commands.collect(), mode };
-    let plans = tasks.iter().map(Task::plan).collect();
-    Entry::new(RunEvent::Planned { node: node.clone(), step, tasks: plans }, checklist)
+    let (commands, tasks) = (commands.collect(), tasks.iter().map(Task::plan).collect());
+    Event::Planned { node: node.clone(), step, tasks, commands, mode: Some(mode), settings: None }
 }
 
-fn task_done_entry(node: &MemberName, task: &Task) -> Entry {
+fn task_done_entry(node: &MemberName, task: &Task) -> Event {
     let outcome = TaskOutcome::Unchanged;
-    RunEvent::TaskEnded { node: node.clone(), task: task.id.clone(), outcome, took_ms: 0 }.into()
+    Event::TaskEnded { node: node.clone(), task: task.id.clone(), outcome, took_ms: 0 }.into()
 }
 
-fn watch_event(node: &MemberName, step: Step) -> Entry {
+fn watch_event(node: &MemberName, step: Step) -> Event {
     let probe = common_mistakes::probe(step).map(|script| script.text);
-    RunEvent::Watching { node: node.clone(), step, look: probe }.into()
+    Event::Watching { node: node.clone(), step, look: probe }.into()
 }
 
 impl NodeProgress {
@@ -254,7 +252,7 @@ impl NodeProgress {
     }
 
     /// Announces the watch and drops the old survey.
-    pub(crate) fn keep_watching(&mut self, node: &MemberName) -> Option<Entry> {
+    pub(crate) fn keep_watching(&mut self, node: &MemberName) -> Option<Event> {
         let step = self.kept_manual_step()?.step;
         self.surveyed = None;
         Some(watch_event(node, step))
@@ -273,7 +271,7 @@ impl NodeProgress {
         node: &MemberName,
         open: Option<&TaskId>,
         Polling { selected, .. }: &Polling,
-    ) -> Vec<Entry> {
+    ) -> Vec<Event> {
         let is_in_step = self.open_manual_step().is_some();
         let Some(work) = &mut self.by_hand else { return Vec::new() };
         // Without tasks, the result belongs to an earlier watch.

@@ -7,7 +7,7 @@ use textwrap::{Options, WordSplitter};
 use unicode_width::UnicodeWidthStr;
 
 use super::{super::required::WAIVED_ROW, Relation, Row, SkippedCheck};
-use crate::{base::columns::Columns, event::words::count};
+use crate::base::{columns::Columns, words::count};
 
 const COLUMNS: [&str; 9] = [
     "",

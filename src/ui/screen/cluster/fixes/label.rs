@@ -2,7 +2,7 @@
 
 use super::FixOffer;
 use crate::{
-    event::words::number,
+    base::words::number,
     logic::findings::{Fix, FixKind},
     ui::screen::{frame::Context, run::polls},
 };

@@ -116,7 +116,7 @@ pub(crate) fn after_new_certificates(cx: &Context, live: &Live) -> Exit {
     let continues = match cx.inputs.request.operation {
         Operation::Apply | Operation::Replace(_) | Operation::Restart { .. } => true,
         // These must not run twice.
-        Operation::Recover | Operation::Restore(_) | Operation::EnableTls => !cx.run.went,
+        Operation::Recover | Operation::Restore(_) | Operation::EnableTls => !cx.run.is_confirmed(),
         Operation::Defragment(_) | Operation::Reset { .. } => false,
     };
     if continues && shows_failed_change(cx, live) { Exit::Requested } else { Exit::Repair }

@@ -3,21 +3,17 @@
 use super::{applications, backups, folder, health::shows_failure, repair_options};
 use crate::{
     cluster::MemberName,
-    event::Finding,
     logic::{
         findings::{
-            Detected, Diagnosis, FindingId, Findings, Fix, Key, Occasion, Screen, Source, Tag,
-            decide,
+            Detected, Diagnosis, Finding, FindingId, Findings, Fix, Key, Occasion, Screen, Source,
+            Tag, decide,
         },
         status::Status,
     },
     ui::screen::{
         cluster::Live,
         frame::Context,
-        run::{
-            findings::{DiagnosedFinding, of_run},
-            polls,
-        },
+        run::{findings::of_run, polls},
     },
 };
 
@@ -57,7 +53,7 @@ fn is_repaired(cx: &Context, found: &Diagnosis) -> bool {
     found.id() == FindingId::RepairFirst && polls::recovered(cx)
 }
 
-pub(crate) fn current(cx: &Context, live: &Live) -> Vec<DiagnosedFinding> {
+pub(crate) fn current(cx: &Context, live: &Live) -> Vec<Finding> {
     if shows_failure(cx, live) {
         of_run(&cx.run)
     } else if repair_options::has_fault(cx) {
@@ -73,9 +69,7 @@ pub(crate) fn current(cx: &Context, live: &Live) -> Vec<DiagnosedFinding> {
 /// The current findings that keep an application out, now or soon.
 pub(crate) fn application_problems(cx: &Context, live: &Live) -> Vec<Finding> {
     let all = current(cx, live).into_iter();
-    all.filter(|found| found.diagnosis.has_tag(Tag::AffectsApplications))
-        .map(|found| found.finding)
-        .collect()
+    all.filter(|found| found.diagnosis.has_tag(Tag::AffectsApplications)).collect()
 }
 
 /// Whether a change has not reached every node, and `up` finishes it.
@@ -94,7 +88,7 @@ fn of_status<'a>(cx: &Context, live: &'a Live) -> &'a [Diagnosis] {
 }
 
 /// What needs attention although all members are up.
-fn warnings(cx: &Context, live: &Live) -> Vec<DiagnosedFinding> {
+fn warnings(cx: &Context, live: &Live) -> Vec<Finding> {
     let run = of_run(&cx.run);
     let polled = polls::status(cx).map(Status::findings);
     let listed = backups::listing(cx, live).map(|(listing, _)| listing.warnings.clone());
@@ -124,23 +118,23 @@ fn warnings(cx: &Context, live: &Live) -> Vec<DiagnosedFinding> {
     all.into_iter().filter(|found| !found.diagnosis.is(Key::OLDER_FOLDER)).collect()
 }
 
-fn as_detected(of_run: &[DiagnosedFinding]) -> Vec<Detected> {
+fn as_detected(of_run: &[Finding]) -> Vec<Detected> {
     let diagnoses = of_run.iter().map(|found| found.diagnosis.clone()).enumerate();
     diagnoses.map(|(index, diagnosis)| Detected::new(Source::Run(index), diagnosis)).collect()
 }
 
 /// A run's findings keep the wording of its log.
-fn worded(cx: &Context, findings: &Findings, of_run: &[DiagnosedFinding]) -> Vec<DiagnosedFinding> {
+fn worded(cx: &Context, findings: &Findings, of_run: &[Finding]) -> Vec<Finding> {
     let word = |(source, diagnosis): (Source, &Diagnosis)| match source {
         Source::Run(index) => of_run[index].clone(),
-        Source::Applications => diagnosis.clone().into(),
-        _ => diagnosis.clone().for_cluster(&cx.cluster_arg()).into(),
+        Source::Applications => diagnosis.finding(),
+        _ => diagnosis.clone().for_cluster(&cx.cluster_arg()).finding(),
     };
     findings.with_sources().map(word).collect()
 }
 
 /// If the folder is known to be older than the cluster: the nodes of `findings` that have left it.
-fn departed(cx: &Context, live: &Live, findings: &[DiagnosedFinding]) -> Option<Vec<MemberName>> {
+fn departed(cx: &Context, live: &Live, findings: &[Finding]) -> Option<Vec<MemberName>> {
     let is_polled = polls::status(cx).is_some();
     if !folder::is_older(cx, live) || !is_polled && !cx.succeeded() {
         return None;

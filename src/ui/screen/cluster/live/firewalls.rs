@@ -3,8 +3,8 @@
 use std::{collections::BTreeSet, net::IpAddr};
 
 use crate::{
+    base::words::list,
     cluster::firewall::FirewallPolicy,
-    event::words::list,
     logic::survey::{
         firewall::{Firewall, Rule},
         firewall_survey::FirewallSurvey,

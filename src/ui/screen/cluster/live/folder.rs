@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use crate::{
-    event::Intent,
-    logic::findings::{Diagnosis, FindingId, Key, found, values},
+    logic::{
+        findings::{Diagnosis, FindingId, Key, found, values},
+        record::Intent,
+    },
     ui::screen::{
         cluster::{ClusterJob, Effect, Live},
         frame::{Context, Exit, JobError, PageId},

@@ -2,8 +2,7 @@
 
 use super::folder;
 use crate::{
-    event::Intent,
-    logic::{run_view::FRESH_MS, status::Health},
+    logic::{record::Intent, run_view::FRESH_MS, status::Health},
     ui::screen::{cluster::Live, frame::Context, run::polls},
 };
 

@@ -5,9 +5,9 @@ use std::{fmt::Display, time::Duration};
 
 use super::health::shows_failure;
 use crate::{
-    event::{Ended, Intent},
     logic::{
-        findings::{Diagnosis, Fix},
+        findings::{Diagnosis, Finding, Fix},
+        record::{Ended, Intent},
         run_view::{Repair, RunView, cluster::MemberState},
         status::Health,
         training::exercise,
@@ -15,10 +15,7 @@ use crate::{
     ui::screen::{
         cluster::{ClusterJob, Effect, Live},
         frame::{Context, JobError},
-        run::{
-            findings::{DiagnosedFinding, of_run},
-            polls,
-        },
+        run::{findings::of_run, polls},
     },
 };
 
@@ -30,7 +27,7 @@ const RECHECK_INTERVAL: Duration = Duration::from_mins(1);
 pub struct RepairOptions {
     /// The planner has a change that helps.
     pub can_repair: bool,
-    pub findings: Vec<DiagnosedFinding>,
+    pub findings: Vec<Finding>,
     /// Why the check could not run.
     pub error: Option<JobError>,
 }
@@ -150,8 +147,9 @@ pub(crate) fn can_repair(cx: &Context, live: &Live) -> bool {
     if shows_failure(cx, live) || (cx.succeeded() && !has_fault(cx)) {
         return up_helps(&cx.run);
     }
-    // In a replay of an older version, which offered a repair for any fault outside an exercise.
-    polls::if_unhealthy(cx).is_some() && cx.run.has_legacy_polls() && cx.planned_fault().is_none()
+    // A replay runs no check.
+    let is_logged = cx.run.is_repair_offered && current(cx, live).is_none();
+    is_logged && polls::if_unhealthy(cx).is_some() && cx.planned_fault().is_none()
 }
 
 /// Whether only a backup repairs the exercise's fault. False while that would reveal its cause.

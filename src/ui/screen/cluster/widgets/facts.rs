@@ -12,13 +12,12 @@ use ratatui::{
 };
 
 use crate::{
-    base::units::{self, TimeStyle},
-    event::{
-        Step, StepOutcome,
+    base::{
+        units::{self, TimeStyle},
         words::{count, list},
     },
     logic::{
-        findings::FindingId, run_view::cluster::ClusterHealth,
+        findings::FindingId, record::StepOutcome, run_view::cluster::ClusterHealth, script::Step,
         steps::verify::measurement::nearly_full,
     },
     pki::inspect::SOON,

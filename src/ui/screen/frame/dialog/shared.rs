@@ -2,7 +2,7 @@
 
 use super::{Answer, ChoiceKind, Input};
 use crate::{
-    event::Step,
+    logic::script::Step,
     runtime::{
         engine::RunCommand,
         ssh::{host_keys::fingerprint_command, prompt::Prompt},

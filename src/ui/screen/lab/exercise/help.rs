@@ -4,8 +4,7 @@
 use super::record;
 use crate::{
     cluster::MemberName,
-    event::Hint,
-    logic::record::exercise::ExerciseAction,
+    logic::record::{Hint, exercise::ExerciseAction},
     ui::screen::{
         frame::Context,
         lab::{Effect, LabState, repair_shell},

@@ -34,16 +34,17 @@ use self::{
     mode::{KeyOwner, Mode},
 };
 use crate::{
+    base::words::{list, number},
     cluster::MemberName,
-    event::{
-        By, Finding, Hint, Intent, RunEvent, Step, StepOutcome, TaskOutcome,
-        state::{Link, NodeState, TaskState, WatchState},
-        words::{list, number},
-    },
     logic::{
-        findings::{FindingId, placeholder},
-        record::{Detail, Entry, guidance::Part},
-        run_view::{guidance::Checklist, node_steps::StepState},
+        findings::{Finding, FindingId, placeholder},
+        record::{By, Event, Hint, Intent, StepOutcome, TaskOutcome, guidance::Part},
+        run_view::{
+            guidance::Checklist,
+            node::{Link, NodeState, TaskState, WatchState},
+            node_steps::StepState,
+        },
+        script::Step,
         training::{checklist::is_listed, exercise::Repair, feedback::Feedback},
     },
     runtime::engine::RunCommand,
@@ -115,7 +116,7 @@ impl ByHand {
 
         let hides_commands = cx.hides_commands();
         let is_recorded = cx.running() && step.has_hands();
-        let opened = Detail::ChecklistOpened { node: node.clone(), step, hides_commands };
+        let opened = Event::ChecklistOpened { node: node.clone(), step, hides_commands };
 
         let mut effects = self.open_shell(cx, lab, node, Mode::Step(step));
         if is_recorded {
@@ -193,8 +194,8 @@ impl ByHand {
     }
 
     /// Handles an event of the run. After quorate has run or undone the step, it is checked again.
-    pub(crate) fn on_event(&mut self, cx: &mut Context, event: &RunEvent) -> Vec<Effect> {
-        if let RunEvent::TaskUndone { node, outcome: TaskOutcome::Failed { .. }, .. } = event
+    pub(crate) fn on_event(&mut self, cx: &mut Context, event: &Event) -> Vec<Effect> {
+        if let Event::TaskUndone { node, outcome: TaskOutcome::Failed { .. }, .. } = event
             && cx.page == PageId::ByHand
         {
             cx.notice = Some(format!("The undo on {node} failed. F2, then l, shows the log."));
@@ -214,15 +215,15 @@ impl ByHand {
     }
 
     /// Whether `event` reports that quorate has run or undone work on this node.
-    fn needs_recheck(&self, cx: &Context, event: &RunEvent) -> bool {
+    fn needs_recheck(&self, cx: &Context, event: &Event) -> bool {
         let is_this_node = |node: &MemberName| self.node.as_ref() == Some(node);
         match event {
-            RunEvent::StepUndone { node, .. }
-            | RunEvent::TaskUndone { node, outcome: TaskOutcome::Failed { .. }, .. } => {
+            Event::StepUndone { node, .. }
+            | Event::TaskUndone { node, outcome: TaskOutcome::Failed { .. }, .. } => {
                 is_this_node(node)
             }
             // quorate has taken the step over, which ends the checks.
-            RunEvent::StepEnded { node, step, by: By::Quorate, .. } => {
+            Event::StepEnded { node, step, by: By::Quorate, .. } => {
                 let is_by_quorate = self.checklist(cx).is_some_and(|list| list.mode.is_none());
                 is_this_node(node) && self.step() == Some(*step) && is_by_quorate
             }
@@ -315,7 +316,7 @@ impl ByHand {
     /// Whether the step has ended with all its tasks done, by hand or by quorate. In a setup by
     /// hand, only the last step counts.
     pub fn done(&self, cx: &Context, lab: &LabState) -> bool {
-        // In older logs, the page stays at a step that is done.
+        // Unless the run follows the user, a replay stays at a step that is done.
         if self.is_setup() && (!self.is_replay() || cx.run.is_followed) {
             return self.step() == Some(Step::Verify)
                 && cx.run.is_verified_by_hand()
@@ -370,8 +371,8 @@ impl ByHand {
     /// How long the start of this member has been waiting for the others, such as `14 s`.
     pub fn start_wait_time<'a>(&self, cx: &'a Context) -> Option<&'a str> {
         self.watch_state(cx)?;
-        let mistakes = cx.run.mistakes(self.node.as_ref()?);
-        let waiting = mistakes.iter().find(|mistake| mistake.id() == FindingId::StartWaits)?;
+        let mut mistakes = cx.run.mistakes(self.node.as_ref()?);
+        let waiting = mistakes.find(|mistake| mistake.id() == FindingId::StartWaits)?;
         waiting.value(placeholder::duration)
     }
 
@@ -446,7 +447,7 @@ impl ByHand {
         let task = self.open_task(cx).map(|task| task.plan.id.clone());
         let mut effects = vec![
             Effect::ShellInput(node.clone(), bytes),
-            record(Detail::CommandTyped { node, task }),
+            record(Event::CommandTyped { node, task }),
         ];
         effects.extend(exercise_help::on_command_typed(cx, lab));
         effects
@@ -575,7 +576,8 @@ impl ByHand {
             };
             return format!("Done on {name}{by_user}. {}", self.continue_hint());
         }
-        if self.return_to == PageId::Cluster && cx.run.went && self.failure(cx).is_some() {
+        if self.return_to == PageId::Cluster && cx.run.is_confirmed() && self.failure(cx).is_some()
+        {
             return "Correct the cause here. To try again, press F2, then Enter.".to_owned();
         }
 
@@ -806,6 +808,6 @@ fn reason_not_to_type(state: InputState) -> Option<&'static str> {
     }
 }
 
-fn record(detail: Detail) -> Effect {
-    Effect::Send(RunCommand::Record(vec![Entry::new(RunEvent::Unknown, detail)]))
+fn record(event: Event) -> Effect {
+    Effect::Send(RunCommand::Record(vec![event]))
 }

@@ -7,10 +7,11 @@ use std::mem::{Discriminant, discriminant};
 use ratatui::{buffer::Buffer, text::Line};
 
 use crate::{
+    base::words::number,
     cluster::MemberName,
-    event::{Step, drill::DrillState, words::number},
     logic::{
-        run_view::cluster::ClusterHealth,
+        run_view::{cluster::ClusterHealth, drill::DrillState},
+        script::Step,
         training::{
             drill::{StopPermission, may_stop},
             lesson::lesson,
@@ -289,7 +290,7 @@ impl Page<LabState> for Drill {
 
     fn on_open(&mut self, cx: &mut Context, _: &mut LabState) -> Vec<Effect> {
         // Clear a finished drill from the screen; its results stay in the log.
-        cx.run.state.drill.take_if(|drill| drill.ended);
+        cx.run.drill.take_if(|drill| drill.ended);
         *self = Self { breaks_quorum: self.breaks_quorum, ..Self::default() };
         Vec::new()
     }

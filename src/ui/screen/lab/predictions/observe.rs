@@ -2,10 +2,11 @@
 
 use super::{State, record};
 use crate::{
-    event::{Step, drill::DrillState, state::NodeState, words::count},
+    base::words::count,
     logic::{
         record::prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
-        run_view::cluster::ClusterHealth,
+        run_view::{cluster::ClusterHealth, drill::DrillState, node::NodeState},
+        script::Step,
         training::predictions::{Source, Watch, script},
     },
     ui::screen::{

@@ -8,13 +8,13 @@ use std::mem::{Discriminant, discriminant};
 use ratatui::buffer::Buffer;
 
 use crate::{
+    base::words::number,
     cluster::MemberName,
-    event::{
-        Intent, RunEvent, Step,
-        state::{Link, NodeState},
-        words::number,
+    logic::{
+        record::{Event, Intent, Record, guidance::Pause},
+        run_view::node::{Link, NodeState},
+        script::Step,
     },
-    logic::record::{Detail, Record, guidance::Pause},
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{
@@ -207,8 +207,8 @@ impl Guided {
             }
         }
 
-        let Some(Detail::Paused { pause: Some(pause) }) = record.detail.as_deref() else {
-            if matches!(record.event, RunEvent::TaskStarted { .. }) && cx.overlay.is_none() {
+        let Event::Paused { pause: Some(pause) } = &record.event else {
+            if matches!(record.event, Event::TaskStarted { .. }) && cx.overlay.is_none() {
                 cx.select_busy_node();
             }
             return None;
@@ -431,7 +431,7 @@ impl Page<Pacing> for Guided {
         *self = Self::default();
         let effects = if cx.run.guidance.pause().is_some() {
             Vec::new()
-        } else if cx.run.went {
+        } else if cx.run.is_confirmed() {
             let pause = pacing.pause_after_step(cx);
             let is_before_setup = cx.run.starts_over() && pacing.run_until == Some(Step::Preflight);
             self.step = if is_before_setup { pacing.run_until } else { cx.step() };

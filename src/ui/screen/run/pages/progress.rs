@@ -5,9 +5,9 @@ use std::convert::Infallible;
 use ratatui::buffer::Buffer;
 
 use crate::{
-    event::{
-        Step,
-        state::{Link, NodeState},
+    logic::{
+        run_view::node::{Link, NodeState},
+        script::Step,
     },
     runtime::engine::RunCommand,
     ui::screen::{
@@ -82,7 +82,7 @@ impl Page<Pacing> for Run {
         }
 
         let Some(step) = shown_step(cx) else { return "Checking the result.".to_owned() };
-        if cx.run.went && !cx.run.changes.is_empty() && step != Step::Verify {
+        if cx.run.is_confirmed() && !cx.run.changes.is_empty() && step != Step::Verify {
             return describe_running_change(cx);
         }
         step_words::hint(cx, step).to_owned()
@@ -104,7 +104,7 @@ impl Page<Pacing> for Run {
 
         // Only the help lists the keys without a label.
         key_hints.push(KeyHint::new(&[Command::Enter], "").with_help(&["log"]));
-        if cx.run.went && cx.running() {
+        if cx.run.is_confirmed() && cx.running() {
             key_hints.push(KeyHint::new(&[Command::Guided], ""));
             key_hints.push(KeyHint::new(
                 &[Command::Pause],
@@ -212,7 +212,7 @@ fn shown_step(cx: &Context) -> Option<Step> {
 /// Whether the user has paused the run, or it waits at a pause of guided mode. The second happens
 /// on this page after a guided change is retried.
 fn is_paused(cx: &Context, pacing: &Pacing) -> bool {
-    pacing.run_until.is_some() || (cx.run.went && cx.run.guidance.pause().is_some())
+    pacing.run_until.is_some() || (cx.run.is_confirmed() && cx.run.guidance.pause().is_some())
 }
 
 fn toggle_pause(cx: &Context, pacing: &mut Pacing) -> Vec<Effect> {

@@ -9,10 +9,10 @@ use ratatui::buffer::Buffer;
 
 use crate::{
     app::confirmation::Confirmation,
-    event::{Finding, Intent, Severity, Step},
     logic::{
-        findings::{Tag, has_tag},
-        script::layout,
+        findings::{Finding, Severity, Tag, has_tag},
+        record::Intent,
+        script::{Step, layout},
         steps::Operation,
     },
     runtime::engine::RunCommand,

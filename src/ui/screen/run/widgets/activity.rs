@@ -9,12 +9,12 @@ use ratatui::{
 use super::task_words;
 use crate::{
     base::{shell_rows, units},
-    event::{
-        Step, TaskOutcome,
-        observation::NodeSeen,
-        state::{Link, NodeState, TaskState},
+    logic::{
+        record::{TaskOutcome, UploadProgress},
+        run_view::node::{Link, NodeState, TaskState},
+        script::{Step, task_name},
+        survey::observation::NodeSeen,
     },
-    logic::script::task_name,
     ui::screen::{
         frame::{Context, names},
         kit::{Panel, Theme, text},
@@ -301,7 +301,9 @@ fn progress_lines(
     let is_known = task_words::reported(cx, node).is_some();
     let activity = match upload {
         _ if is_known && above == Above::BarAndActivity => return Vec::new(),
-        Some((sent, bytes)) => format!("{message}, {}", text::bytes_of(sent, Some(bytes))),
+        Some(UploadProgress { sent, bytes }) => {
+            format!("{message}, {}", text::bytes_of(sent, Some(bytes)))
+        }
         // apt's output follows, with the same information.
         None if is_known && above == Above::Bar => return Vec::new(),
         None => message.clone(),

@@ -8,10 +8,10 @@ use ratatui::{
 
 use crate::{
     base::units,
-    event::Step,
     logic::{
         record::change::VoterStatus,
         run_view::changes::{ChangeRow, ChangeStatus},
+        script::Step,
     },
     ui::screen::{
         frame::{Context, StepStatus},

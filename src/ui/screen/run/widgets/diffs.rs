@@ -6,8 +6,7 @@ use ratatui::{
 };
 
 use crate::{
-    event::FileChange,
-    logic::script::layout,
+    logic::{record::FileChange, script::layout},
     ui::screen::{
         frame::Context,
         kit::{Panel, RowWriter, Theme, text},

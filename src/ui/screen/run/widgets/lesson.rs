@@ -5,8 +5,8 @@ use ratatui::text::{Line, Span};
 
 use crate::{
     cluster::MemberName,
-    event::Step,
     logic::{
+        script::Step,
         steps::OperationKind,
         training::{
             change_lesson::{change_lesson, tls_move_lesson},

@@ -16,13 +16,16 @@ pub(crate) use self::{
 pub use self::{listing::lines, response::ResponseTimes};
 use crate::{
     cluster::url::Url,
-    event::{RunState, observation::KnownMember, table::predicted},
+    logic::{
+        run_view::{RunView, table::predicted},
+        survey::observation::KnownMember,
+    },
     ui::screen::frame::Context,
 };
 
 /// Returns the first responder's member list, or the planned one if no member has responded. The
 /// flag is set if that etcd version supports learners.
-pub(crate) fn members(run: &RunState) -> (Vec<KnownMember>, bool) {
+pub(crate) fn members(run: &RunView) -> (Vec<KnownMember>, bool) {
     let responder = run.nodes.iter().find_map(|n| n.member.as_ref());
     if let Some(member) = responder {
         return (member.members.clone(), member.version.knows_learners());

@@ -5,8 +5,10 @@ use super::{
     numbered_steps::{self, NumberedStep},
 };
 use crate::{
-    event::Step,
-    logic::script::layout,
+    logic::{
+        run_view::RunPhase,
+        script::{Step, layout},
+    },
     ui::screen::{
         frame::Context,
         kit::{RowWriter, Theme},
@@ -16,8 +18,11 @@ use crate::{
 /// Writes the steps. The last `below` rows stay free.
 pub(crate) fn steps(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, below: usize) {
     let etcd = cx.version().map_or_else(|| "etcd".to_owned(), |version| format!("etcd {version}"));
-    let preflight =
-        if cx.run.ready { "done: every machine was checked" } else { "checks every machine first" };
+    let preflight = if cx.run.phase != RunPhase::Preflight {
+        "done: every machine was checked"
+    } else {
+        "checks every machine first"
+    };
     let texts = [
         preflight.to_owned(),
         "each member can prove who it is".to_owned(),

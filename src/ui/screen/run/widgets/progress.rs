@@ -11,9 +11,10 @@ use super::{
     change_list, cluster_panel, history, lesson, member_table, quorum, step_panels, step_words,
 };
 use crate::{
-    event::{Step, words::list},
+    base::words::list,
     logic::{
         run_view::cluster::{ClusterHealth, ClusterState},
+        script::Step,
         steps::OperationKind,
         training::lesson::Block,
     },

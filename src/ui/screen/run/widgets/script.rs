@@ -4,8 +4,10 @@ use ratatui::text::{Line, Span};
 
 use crate::{
     cluster::MemberName,
-    event::{Step, TaskPlan, state::TaskState},
-    logic::script::task_name,
+    logic::{
+        run_view::node::TaskState,
+        script::{Step, TaskPlan, task_name},
+    },
     ui::screen::{
         frame::{Context, PageId},
         kit::{Panel, RowWriter, Theme, text},

@@ -13,11 +13,12 @@ use ratatui::{
 use self::cell::{Cell, Cells};
 use crate::{
     base::units,
-    event::{
-        Step, StepOutcome,
-        state::{NodeState, WatchState},
+    logic::{
+        findings::FindingId,
+        record::StepOutcome,
+        run_view::node::{NodeState, WatchState},
+        script::Step,
     },
-    logic::findings::FindingId,
     ui::screen::{
         frame::{Context, mouse::Target, names},
         kit::{

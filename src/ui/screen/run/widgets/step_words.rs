@@ -4,10 +4,8 @@ use ratatui::text::{Line, Span};
 
 use super::quorum;
 use crate::{
-    event::{
-        Intent, Step,
-        words::{capitalize, number},
-    },
+    base::words::{capitalize, number},
+    logic::{record::Intent, script::Step},
     ui::screen::{
         frame::Context,
         kit::{Theme, text},
@@ -27,7 +25,7 @@ pub(crate) fn headline(cx: &Context, step: Step, theme: &Theme) -> Line<'static>
 
 /// Whether the step only compares the nodes with the file: in a check, or after an empty plan.
 fn is_comparing(cx: &Context, step: Step) -> bool {
-    let has_empty_plan = cx.run.went && !cx.run.changes.voters().is_empty();
+    let has_empty_plan = cx.run.is_confirmed() && !cx.run.changes.voters().is_empty();
     step == Step::Preflight
         || cx.run.has_intent(Intent::Check)
         || (has_empty_plan && step != Step::Verify)
@@ -38,7 +36,10 @@ fn activity(cx: &Context, step: Step) -> String {
         return CHECKING.to_owned();
     }
     let nodes = &cx.run.nodes;
-    if !nodes.iter().any(|node| node.is_past(step) || (cx.run.went && node.step == Some(step))) {
+    if !nodes
+        .iter()
+        .any(|node| node.is_past(step) || (cx.run.is_confirmed() && node.step == Some(step)))
+    {
         return format!("Next: {}.", step.title());
     }
 

@@ -2,8 +2,11 @@
 
 use crate::{
     base::units,
-    event::{Step, TaskId, state::NodeState},
-    logic::script::task_name,
+    logic::{
+        record::UploadProgress,
+        run_view::node::NodeState,
+        script::{Step, TaskId, task_name},
+    },
     ui::screen::{frame::Context, kit::text},
 };
 
@@ -43,7 +46,9 @@ pub(crate) fn activity(cx: &Context, node: &NodeState, width: usize) -> Option<S
 /// The progress of apt or of an upload, while it lasts.
 pub(crate) fn reported(cx: &Context, node: &NodeState) -> Option<String> {
     let (_, message) = node.progress.as_ref().filter(|(percent, _)| *percent < 100)?;
-    if let Some((sent, _)) = cx.run.activities.of(&node.plan.name).and_then(|task| task.upload) {
+    if let Some(UploadProgress { sent, .. }) =
+        cx.run.activities.of(&node.plan.name).and_then(|task| task.upload)
+    {
         return Some(format!("uploading, {}", units::bytes(sent)));
     }
     if message == "Running dpkg" {

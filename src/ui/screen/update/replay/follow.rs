@@ -1,8 +1,11 @@
 //! Puts the pages of a replay into the state that they had during the run.
 
 use crate::{
-    event::{Looked, Step},
-    logic::{record::shell::ShellPurpose, run_view::RunView},
+    logic::{
+        record::{Looked, shell::ShellPurpose},
+        run_view::{RunPhase, RunView},
+        script::Step,
+    },
     ui::screen::{
         Capabilities, Model, PageId,
         frame::Source,
@@ -36,7 +39,7 @@ pub fn follow_replay(model: &mut Model) {
     model.sync();
     show_by_hand(model, view.as_ref());
     replay::wizard::follow_recording(&mut model.cx, &mut model.answers);
-    if model.page == PageId::Run && model.run.ready && model.needs_review() {
+    if model.page == PageId::Run && model.run.phase != RunPhase::Preflight && model.needs_review() {
         model.page = PageId::Review;
         model.overlay = None;
         drop(page!(mut model, on_open()));

@@ -5,7 +5,7 @@ mod view;
 use ratatui::buffer::Buffer;
 
 use crate::{
-    event::words::number,
+    base::words::number,
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey},
     ui::screen::{
         frame::{Context, Controls, Destination, Exit, Focus, Form, Page, Question, sidebar},

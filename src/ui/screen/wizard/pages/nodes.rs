@@ -6,8 +6,8 @@ mod why;
 use ratatui::buffer::Buffer;
 
 use crate::{
+    base::words::number,
     cluster::Address,
-    event::words::number,
     logic::machine_list::{self, MachineList, Part},
     ui::screen::{
         frame::{

@@ -3,7 +3,7 @@
 use ratatui::text::Span;
 
 use crate::{
-    event::words::{count, list, number},
+    base::words::{count, list, number},
     logic::survey::pem_files::KeyMatch,
     pki::{Check, Verdict},
     runtime::fetch::offer::{Offer, OfferedPair, Presence},

@@ -4,8 +4,10 @@ use ratatui::text::{Line, Span};
 
 use super::{Backups, Control, RunningJob, entries};
 use crate::{
-    base::units::{self, age},
-    event::words::count,
+    base::{
+        units::{self, age},
+        words::count,
+    },
     logic::steps::backup::status::BackupEntry,
     ui::screen::{
         cluster::{Live, live::backups},

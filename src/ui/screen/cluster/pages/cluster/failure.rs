@@ -5,10 +5,12 @@ pub(super) mod view;
 use super::{ClusterControl, show_commands};
 use crate::{
     cluster::MemberName,
-    event::{Ended, Intent, Remedy, Step},
     logic::{
         findings::{Fix, FixKind},
+        record::{Ended, Intent},
         run_view::cluster::{ClusterHealth, MemberState},
+        script::Step,
+        steps::install::remedy::Remedy,
     },
     runtime::engine::RunCommand,
     ui::screen::{
@@ -302,12 +304,16 @@ fn can_undo_all(cx: &Context) -> bool {
     let is_setup = !cx.run.has_existing_cluster() && cx.run.final_state().is_none();
     // The same goes for an earlier attempt that is still there.
     let has_begun = cx.run.replacement_cost().is_none() || !cx.run.changed_steps().is_empty();
-    cx.run.has_intent(Intent::Up) && is_setup && has_begun && cx.run.went && cx.capabilities.rerun
+    cx.run.has_intent(Intent::Up)
+        && is_setup
+        && has_begun
+        && cx.run.is_confirmed()
+        && cx.capabilities.rerun
 }
 
 /// The user can return to the wizard's answers only if the run has changed nothing.
 fn can_go_back(cx: &Context) -> bool {
-    let is_safe = cx.is_from_cluster_page() || !cx.run.went || cx.run.has_nothing_to_do();
+    let is_safe = cx.is_from_cluster_page() || !cx.run.is_confirmed() || cx.run.has_nothing_to_do();
     cx.capabilities.back.is_some() && is_safe && (cx.run.ended.is_some() || cx.engine_exited)
 }
 

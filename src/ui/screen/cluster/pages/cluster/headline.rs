@@ -3,9 +3,10 @@
 use ratatui::text::{Line, Span};
 
 use crate::{
+    base::words::number,
     cluster::fault_tolerance,
-    event::{Intent, words::number},
     logic::{
+        record::Intent,
         run_view::{
             cluster::ClusterHealth,
             verdict::{Proof, RunVerdict},

@@ -7,8 +7,7 @@ use ratatui::{
 
 use crate::{
     base::units,
-    event::Finding,
-    logic::findings::{Diagnosis, FindingId, Fix, FixKind, Tag},
+    logic::findings::{Diagnosis, Finding, FindingId, Fix, FixKind, Tag},
     ui::screen::{
         cluster::{
             Live,
@@ -17,7 +16,7 @@ use crate::{
         },
         frame::Context,
         kit::{Theme, text},
-        run::{findings::DiagnosedFinding, polls},
+        run::polls,
     },
 };
 
@@ -79,7 +78,7 @@ pub(super) fn paragraphs(cx: &Context, live: &Live, theme: &Theme, width: usize)
         paragraphs.push(String::new());
     }
 
-    for DiagnosedFinding { finding, .. } in findings::current(cx, live) {
+    for finding in findings::current(cx, live) {
         paragraphs.extend([format!("! {}", finding.says), explanation(&finding)]);
         paragraphs.extend(finding.evidence.iter().map(|line| format!("  {line}")));
         paragraphs.push(String::new());
@@ -137,7 +136,7 @@ fn main_findings(cx: &Context, live: &Live) -> Vec<Finding> {
 
     // How to continue without the lost members is more useful than that each is unreachable.
     all.sort_by_key(|found| found.diagnosis.fixes().iter().all(|fix| fix.gone().is_empty()));
-    all.into_iter().map(|found| found.finding).collect()
+    all
 }
 
 /// What to do, if no finding's remedy is shown.

@@ -15,7 +15,10 @@ use super::{
 use crate::{
     cluster::application::Application,
     logic::{
-        connect::Client, findings::FindingId, run_view::cluster::ClusterHealth, status::Status,
+        connect::Client,
+        findings::{Finding, FindingId},
+        run_view::cluster::ClusterHealth,
+        status::Status,
     },
     ui::screen::{
         cluster::{
@@ -31,7 +34,6 @@ use crate::{
             text::{self, cells},
         },
         run::{
-            findings::DiagnosedFinding,
             polls,
             widgets::{cluster_panel, history, member_table},
         },
@@ -254,9 +256,8 @@ fn current_warnings(cx: &Context, live: &Live) -> Vec<String> {
         return Vec::new();
     }
     // In a lab, only the sidebar has those about speed.
-    let is_for_sidebar = |found: &DiagnosedFinding| {
-        cx.is_lab() && SPEED_FINDINGS.iter().any(|id| found.finding.id == *id)
-    };
+    let is_for_sidebar =
+        |found: &Finding| cx.is_lab() && SPEED_FINDINGS.iter().any(|id| found.id == *id);
     findings::current(cx, live)
         .into_iter()
         .filter(|found| !is_for_sidebar(found))
@@ -264,7 +265,8 @@ fn current_warnings(cx: &Context, live: &Live) -> Vec<String> {
         .collect()
 }
 
-fn describe_warning(DiagnosedFinding { finding, diagnosis }: DiagnosedFinding) -> String {
+fn describe_warning(finding: Finding) -> String {
+    let diagnosis = &finding.diagnosis;
     let has_fix = !diagnosis.fixes().is_empty() || !diagnosis.conditional_fixes().is_empty();
     if has_fix && !diagnosis.is_note() {
         format!("{} {}", finding.says, finding.remedy)

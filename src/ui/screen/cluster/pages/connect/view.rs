@@ -4,7 +4,7 @@ use ratatui::text::{Line, Span};
 
 use super::{Connect, Control};
 use crate::{
-    event::words::capitalize,
+    base::words::capitalize,
     logic::{
         connect::{
             Client, Expiry,

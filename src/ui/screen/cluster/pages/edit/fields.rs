@@ -10,8 +10,7 @@ use crate::{
         EtcdVersion,
         file::{edit::written_source, flag_name},
     },
-    event::{Finding, Severity},
-    logic::findings::FindingId,
+    logic::findings::{Finding, FindingId, Severity},
     ui::screen::{cluster::edits::EditKind, frame::Context, kit::Field},
 };
 

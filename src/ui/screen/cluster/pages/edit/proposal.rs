@@ -12,9 +12,8 @@ use super::{
 };
 use crate::{
     app::edits::{ClusterFile, EditJob},
-    base::units::TimeStyle,
+    base::{units::TimeStyle, words::capitalize},
     cluster::{Cluster, etcd, file::edit::Edit, secret_setting::shown},
-    event::words::capitalize,
     logic::{machine_list::Machine, steps::Request},
     pki::Validity,
     ui::screen::{

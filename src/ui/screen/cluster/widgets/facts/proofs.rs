@@ -5,8 +5,10 @@ use ratatui::text::Line;
 
 use crate::{
     base::units,
-    event::Intent,
-    logic::run_view::cluster::{ClusterHealth, ClusterState},
+    logic::{
+        record::Intent,
+        run_view::cluster::{ClusterHealth, ClusterState},
+    },
     ui::screen::{
         frame::Context,
         kit::{Theme, text},

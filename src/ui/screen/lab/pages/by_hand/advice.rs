@@ -11,14 +11,15 @@ use super::{
     emulator::InputState,
 };
 use crate::{
-    event::{Finding, Hint, Step, words::number},
+    base::words::number,
     logic::{
-        findings::{FindingId, Tag, Wording},
+        findings::{Finding, FindingId, Tag, Wording},
+        record::Hint,
         run_view::node_steps::StepState,
+        script::Step,
         training::{
             checklist::{checklist_item, start_note},
-            feedback::Feedback,
-            feedback::has_mistake,
+            feedback::{Feedback, has_mistake},
             lesson::Block,
         },
     },
@@ -85,7 +86,7 @@ pub(super) fn lines(
         return Vec::new();
     }
     if let Some(finding) = page.problems(cx).first() {
-        let problem = with_remedy(page, cx, lab, cx.run.local_headline(finding), finding);
+        let problem = with_remedy(page, cx, lab, finding.local_headline().to_owned(), finding);
         return marked(theme.warning(), &problem, theme.plain, width);
     }
     if !page.unstarted_peers(cx).is_empty() {

@@ -8,14 +8,13 @@ use ratatui::{
 use super::{ByHand, wrong_setting};
 use crate::{
     base::shell_rows,
-    event::{
-        Step,
-        state::{NodeState, TaskState},
-    },
     logic::{
         findings::placeholder,
-        run_view::node_steps::StepState,
-        script::task_name,
+        run_view::{
+            node::{NodeState, TaskState},
+            node_steps::StepState,
+        },
+        script::{Step, task_name},
         training::{
             checklist::checklist_item,
             feedback::{Feedback, is_wrong},
@@ -291,9 +290,8 @@ fn explain(
         lines.extend(wrap(first.key).map(|row| Line::from(theme.muted(row))));
         lines.extend(wrong_setting::lines(first, theme, width));
 
-        let diagnoses = page.node.as_ref().map_or_default(|node| cx.run.mistakes(node));
-        if let Some(found) = diagnoses.iter().find(|d| d.value(placeholder::key) == Some(first.key))
-        {
+        let mut diagnoses = page.node.iter().flat_map(|node| cx.run.mistakes(node));
+        if let Some(found) = diagnoses.find(|d| d.value(placeholder::key) == Some(first.key)) {
             lines.extend(wrap(&found.finding().cause).map(|row| Line::from(theme.muted(row))));
         }
         return lines;

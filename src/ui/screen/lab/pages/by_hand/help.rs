@@ -3,8 +3,10 @@
 
 use super::{ByHand, record};
 use crate::{
-    event::{Hint, Step},
-    logic::record::Detail,
+    logic::{
+        record::{Event, Hint},
+        script::Step,
+    },
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{Context, HandOver},
@@ -68,7 +70,7 @@ impl ByHand {
         self.hinted_task = Some(task.to_string());
         self.shell.mistake = None;
         if hint == Hint::Line {
-            return vec![record(Detail::CommandRevealed { node, task })];
+            return vec![record(Event::CommandRevealed { node, task })];
         }
 
         let mut effects = vec![Effect::Send(RunCommand::RecordHint { node, task, hint })];

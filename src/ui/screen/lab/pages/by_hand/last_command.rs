@@ -2,14 +2,14 @@
 
 use super::ByHand;
 use crate::{
-    event::Step,
     logic::{
         findings::{
             Diagnosis,
             shell::{Correction, Prerequisite, ShellContext},
         },
-        record::Entry,
+        record::Event,
         script::{
+            Step,
             layout::{CA, CERT, KEY},
             task_name,
         },
@@ -63,9 +63,9 @@ impl ByHand {
     }
 
     fn record_mistake(&self, found: &Diagnosis) -> Effect {
-        let mut entries = vec![Entry::overheard(found)];
+        let mut entries = vec![Event::Overheard { finding: Box::new(found.finding()) }];
         if let (Some(node), Some(step)) = (self.node.clone(), self.step()) {
-            entries.extend(handout::diagnosed_mistake(&node, step, found).map(Entry::from));
+            entries.extend(handout::diagnosed_mistake(&node, step, found).map(Event::from));
         }
         Effect::Send(RunCommand::Record(entries))
     }

@@ -4,7 +4,7 @@ use ratatui::layout::{Margin, Rect};
 
 use super::{ByHand, mode::Mode, view};
 use crate::{
-    event::Step,
+    logic::script::Step,
     ui::screen::{
         frame::{Context, Page},
         kit::{

@@ -4,7 +4,8 @@ use ratatui::{buffer::Buffer, layout::Rect};
 
 use super::{ByHand, help, mode::KeyOwner};
 use crate::{
-    event::{Hint, Step, words::capitalize},
+    base::words::capitalize,
+    logic::{record::Hint, script::Step},
     ui::screen::{
         frame::{Context, Controls, Destination, Focus, Form, FormView, HandOver, Overlay, PageId},
         kit::{

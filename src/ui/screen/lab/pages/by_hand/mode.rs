@@ -1,7 +1,7 @@
 //! What the page is open for, and who gets the keys.
 
 use super::ByHand;
-use crate::event::Step;
+use crate::logic::script::Step;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Mode {

@@ -10,9 +10,11 @@ use ratatui::{
 use super::ByHand;
 use crate::{
     cluster::MemberName,
-    event::Step,
-    logic::run_view::{credits::Credit, node_steps::StepState},
-    logic::training::feedback::has_mistake,
+    logic::{
+        run_view::{credits::Credit, node_steps::StepState},
+        script::Step,
+        training::feedback::has_mistake,
+    },
     ui::screen::{
         frame::{Context, mouse::Target, names},
         kit::{

@@ -8,7 +8,10 @@ use std::{fmt, time::Duration};
 use super::{ByHand, Emulator, record};
 use crate::{
     cluster::Secret,
-    logic::record::{Detail, shell::ShellPurpose},
+    logic::record::{
+        Event,
+        shell::{ShellPurpose, ShellScreen},
+    },
     ui::screen::{
         frame::Context,
         kit::{Command, KeyHint, text},
@@ -29,7 +32,7 @@ const EDITOR_FOOTER_ROWS: usize = 3;
 #[derive(Debug, Default)]
 pub struct Recording {
     /// What was recorded last, and when.
-    last: Option<(Detail, Duration)>,
+    last: Option<(Event, Duration)>,
 }
 
 /// The terminal echoes a password that is typed before sudo asks for it, or when it does not ask.
@@ -96,13 +99,13 @@ impl ByHand {
     pub(super) fn stop_recording(&mut self) -> Option<Effect> {
         self.recording.take()?;
         let node = self.node.clone()?;
-        Some(record(Detail::ShellScreen {
+        Some(record(Event::ShellScreen(ShellScreen {
             node,
             rows: Vec::new(),
             purpose: None,
             is_full_screen: false,
             window: None,
-        }))
+        })))
     }
 
     /// The time until the shell's screen is recorded; `None` unless it has changed.
@@ -124,16 +127,16 @@ impl ByHand {
         Some(record(screen))
     }
 
-    fn capture(&self, cx: &Context, lab: &LabState) -> Option<Detail> {
+    fn capture(&self, cx: &Context, lab: &LabState) -> Option<Event> {
         let exercise = lab.shell.as_ref().map(|shell| ShellPurpose::Exercise(shell.progress()));
         let purpose = self.step().map(|step| ShellPurpose::Step { step }).or(exercise);
-        Some(Detail::ShellScreen {
+        Some(Event::ShellScreen(ShellScreen {
             node: self.node.clone()?,
             rows: self.shell.terminal.redacted_rows(&self.shell.sudo_password),
             purpose,
             is_full_screen: self.shell.terminal.is_full_screen(),
             window: Some(cx.window),
-        })
+        }))
     }
 
     pub(crate) fn lacks_recording(&self, cx: &Context) -> bool {

@@ -3,8 +3,7 @@
 use super::{ByHand, mode::Mode, record};
 use crate::{
     cluster::MemberName,
-    event::Step,
-    logic::{record::Detail, run_view::node_steps::StepState},
+    logic::{record::Event, run_view::node_steps::StepState, script::Step},
     runtime::engine::RunCommand,
     ui::screen::{
         frame::{Context, PageId, StepStatus},
@@ -79,7 +78,7 @@ impl ByHand {
         self.mode = Mode::Setup(step);
         self.hint = None;
         self.has_worked_here = false;
-        record(Detail::ChecklistOpened {
+        record(Event::ChecklistOpened {
             node: node.clone(),
             step,
             hides_commands: cx.hides_commands(),

@@ -13,8 +13,7 @@ use super::{
 };
 use crate::{
     cluster::{MemberName, Secret},
-    event::state::Link,
-    logic::findings::shell::ShellMistake,
+    logic::{findings::shell::ShellMistake, run_view::node::Link},
     runtime::{engine::RunCommand, ssh::shell::ShellAccount},
     ui::screen::{
         frame::{Context, PageId},

@@ -7,8 +7,7 @@ use ratatui::text::{Line, Span};
 
 use super::{ByHand, advice::wrapped, checklist::first_mistake};
 use crate::{
-    event::Step,
-    logic::{record::prediction::AskedQuestion, run_view::predictions::Prediction},
+    logic::{record::prediction::AskedQuestion, run_view::predictions::Prediction, script::Step},
     ui::screen::{
         frame::Context,
         kit::{Theme, text},

@@ -8,8 +8,10 @@ use ratatui::{
 
 use super::ByHand;
 use crate::{
-    event::Hint,
-    logic::training::{exercise::Exercise, lesson::Block},
+    logic::{
+        record::Hint,
+        training::{exercise::Exercise, lesson::Block},
+    },
     ui::screen::{
         frame::{Context, StepStatus, prose},
         kit::{Panel, RowWriter, Theme, text},

@@ -15,9 +15,11 @@ use super::{
     terminal, tutorial,
 };
 use crate::{
-    event::{Finding, Step, state::TaskState},
     logic::{
+        findings::Finding,
         plan::ChangeKind,
+        run_view::node::TaskState,
+        script::Step,
         training::{
             checklist::{checklist_item, join_note},
             feedback::Feedback,

@@ -7,7 +7,7 @@ use ratatui::{
 
 use super::checklist::INDENT;
 use crate::{
-    event::words::number,
+    base::words::number,
     logic::training::feedback::WrongSetting,
     ui::screen::kit::{Theme, text},
 };

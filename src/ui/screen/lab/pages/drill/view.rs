@@ -8,14 +8,19 @@ use ratatui::{
 
 use super::{Drill, has_lost_quorum};
 use crate::{
-    base::units::seconds,
-    event::{
-        Step,
-        drill::{DrillState, Pulse},
-        state::NodeState,
+    base::{
+        units::seconds,
         words::{capitalize, count, number},
     },
-    logic::run_view::cluster::{Member, MemberState, Role},
+    logic::{
+        record::drill::Pulse,
+        run_view::{
+            cluster::{Member, MemberState, Role},
+            drill::DrillState,
+            node::NodeState,
+        },
+        script::Step,
+    },
     ui::screen::{
         cluster::{Live, live::journal, widgets},
         frame::{Context, names},

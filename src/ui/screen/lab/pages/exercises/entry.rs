@@ -3,8 +3,10 @@
 use itertools::Itertools;
 
 use crate::{
-    event::Step,
-    logic::training::{course::Course, exercise::Exercise},
+    logic::{
+        script::Step,
+        training::{course::Course, exercise::Exercise},
+    },
     runtime::history::exercises::ExerciseRecord,
     ui::screen::{
         frame::Context,

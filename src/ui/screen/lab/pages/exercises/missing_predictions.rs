@@ -6,9 +6,10 @@
 use itertools::Itertools;
 
 use crate::{
-    event::{Step, words::count},
+    base::words::count,
     logic::{
         record::prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
+        script::Step,
         training::drill::{StopPermission, may_stop},
     },
     runtime::engine::RunCommand,

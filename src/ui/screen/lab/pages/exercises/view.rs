@@ -9,8 +9,7 @@ use super::{
 };
 use crate::{
     base::units::TimeStyle,
-    event::Step,
-    logic::{run_view::credits::Credit, training::lesson::Block},
+    logic::{run_view::credits::Credit, script::Step, training::lesson::Block},
     runtime::history::exercises::ExerciseRecord,
     ui::screen::{
         frame::{Context, mouse::Target, prose},

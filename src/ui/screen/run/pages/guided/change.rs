@@ -4,13 +4,14 @@ use ratatui::{buffer::Buffer, layout::Rect, text::Span};
 
 use super::GuidedChoice;
 use crate::{
+    base::words::number,
     cluster::MemberName,
-    event::{Step, words::number},
     logic::{
         record::{
             change::PlannedChange,
             guidance::{Part, Pause},
         },
+        script::Step,
         training::lesson::for_change,
     },
     ui::screen::{

@@ -8,7 +8,8 @@ use ratatui::{
 
 use super::{Guided, GuidedChoice, first_node_done};
 use crate::{
-    event::{Step, words::number},
+    base::words::number,
+    logic::script::Step,
     ui::screen::{
         frame::{Context, names},
         kit::{

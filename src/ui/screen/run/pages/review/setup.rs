@@ -8,12 +8,12 @@ use super::{
     warning_texts, work_so_far,
 };
 use crate::{
-    event::{
-        Finding, Intent, Severity,
-        state::NodeState,
-        words::{list, number},
+    base::words::{list, number},
+    logic::{
+        findings::{Finding, FindingId, Severity},
+        record::Intent,
+        run_view::node::NodeState,
     },
-    logic::findings::FindingId,
     ui::screen::{
         frame::{Context, warnings},
         kit::{Panel, RowWriter, Theme, text},

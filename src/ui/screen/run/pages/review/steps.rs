@@ -1,14 +1,14 @@
 //! What each step of a setup changes, in one line.
 
 use crate::{
-    base::units,
-    cluster::{EtcdVersion, MemberName, backup::BackupPolicy, kubeadm},
-    event::{
-        FileChange, Intent,
+    base::{
+        units,
         words::{count, number},
     },
+    cluster::{EtcdVersion, MemberName, backup::BackupPolicy, kubeadm},
     logic::{
         findings::{FindingId, placeholder},
+        record::{FileChange, Intent},
         script::layout,
         side_ports,
     },

@@ -4,17 +4,14 @@ use ratatui::text::{Line, Span};
 
 use super::{Review, preflight_warnings, setup, steps};
 use crate::{
+    base::words::{capitalize, number},
     cluster::MemberName,
-    event::{
-        Step,
-        state::NodeState,
-        words::{capitalize, number},
-    },
     logic::{
         findings::FindingId,
         machine_kind::MachineKind,
         record::change::{Cost, Subject},
-        script::layout,
+        run_view::node::NodeState,
+        script::{Step, layout},
         steps::OperationKind,
     },
     ui::screen::{

@@ -3,8 +3,7 @@
 use ratatui::text::{Line, Span};
 
 use crate::{
-    base::units::TimeStyle,
-    event::words::number,
+    base::{units::TimeStyle, words::number},
     logic::run_view::{
         cluster::{ClusterHealth, MemberState},
         history::{History, Transition},

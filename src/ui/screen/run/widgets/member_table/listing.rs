@@ -2,7 +2,10 @@
 
 use super::{client_note, column::Column, row::Row};
 use crate::{
-    event::{RunState, observation::KnownMember, table::member_table},
+    logic::{
+        run_view::{RunView, table::member_table},
+        survey::observation::KnownMember,
+    },
     ui::screen::{
         frame::{Context, Overlay},
         kit::{Panel, RowWriter, Theme, text},
@@ -14,7 +17,7 @@ const ID_WIDTH: usize = 18;
 const LEARNER_NOTE: &str = "A learner is a new member that gets the data, but has no vote yet.";
 
 /// The table with etcdctl's columns, or the narrow one if that is wider than `columns`.
-pub fn lines(run: &RunState, columns: usize) -> Vec<String> {
+pub fn lines(run: &RunView, columns: usize) -> Vec<String> {
     format(super::members(run), columns)
 }
 

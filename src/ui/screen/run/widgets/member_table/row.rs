@@ -3,11 +3,13 @@
 use super::response::{ResponseTimes, Responses};
 use crate::{
     cluster::EtcdVersion,
-    event::{observation::KnownMember, table::predicted},
     logic::{
-        run_view::cluster::{Member, MemberState},
+        run_view::{
+            cluster::{Member, MemberState},
+            table::predicted,
+        },
         status::MemberStatus,
-        survey::MemberAnswer,
+        survey::{MemberAnswer, observation::KnownMember},
     },
     ui::screen::{frame::Context, run::polls},
 };

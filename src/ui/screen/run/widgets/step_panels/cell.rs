@@ -4,15 +4,11 @@ use ratatui::text::{Line, Span};
 
 use super::{manual_watch, took_ms};
 use crate::{
-    base::units,
-    event::{
-        Step, StepOutcome, TaskOutcome,
-        state::{Link, NodeState, TaskState},
-        words::count,
-    },
+    base::{units, words::count},
     logic::{
-        record::guidance::ManualMode,
-        script::{layout::ENV_FILE, task_name},
+        record::{StepOutcome, TaskOutcome, guidance::ManualMode},
+        run_view::node::{Link, NodeState, TaskState},
+        script::{Step, layout::ENV_FILE, task_name},
         training::feedback::has_mistake,
     },
     ui::screen::{
@@ -113,7 +109,7 @@ impl Cells<'_> {
             // A full bar would suggest that the step is done.
             (Some((percent @ 1..100, _)), _) => self.bar((*percent).into()),
             (Some(_), _) if !self.tasks(node).any(|task| task.running) => running("waiting"),
-            _ if done == total || !self.cx.run.went => running("checking"),
+            _ if done == total || !self.cx.run.is_confirmed() => running("checking"),
             (_, Step::Certificates | Step::Configure) => self.bar((100 * done / total) as u64),
             (_, Step::Install) => running("installing"),
             (_, Step::Start) => running("starting"),

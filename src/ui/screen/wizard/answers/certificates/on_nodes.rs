@@ -2,8 +2,8 @@
 
 use super::{Folder, View};
 use crate::{
+    base::words::list,
     cluster::{Member, MemberName},
-    event::words::list,
     runtime::fetch::{
         offer::Offer,
         search::{SearchRequest, SearchResult},

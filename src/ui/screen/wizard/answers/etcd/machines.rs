@@ -5,11 +5,10 @@ use std::collections::BTreeMap;
 use super::{cluster, purpose, version};
 pub use crate::logic::record::wizard::SurveySummary;
 use crate::{
-    base::units::free_space,
+    base::{units::free_space, words::count},
     cluster::{Address, Cluster, EtcdVersion, Identity, MemberName, kubeadm},
-    event::{Severity, words::count},
     logic::{
-        findings::Diagnosis,
+        findings::{Diagnosis, Severity},
         steps::preflight::cross_node,
         survey::{Facts, facts::Data},
     },

@@ -2,8 +2,8 @@
 
 use super::{LoginResult, Row, RowId, SavedRow, State, row::Lookup};
 use crate::{
+    base::words::count,
     cluster::Address,
-    event::words::count,
     logic::machine_list::{self, Entry, EntryError, MAX_MACHINES, MachineList, Part},
     ui::screen::frame::addresses,
 };

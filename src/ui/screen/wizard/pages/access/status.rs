@@ -2,7 +2,7 @@
 
 use super::Item;
 use crate::{
-    event::words::all,
+    base::words::all,
     runtime::ssh::{prompt::Prompt, ssh_config::UserSource},
     ui::screen::{
         frame::Context,

@@ -4,7 +4,7 @@ use ratatui::{style::Style, text::Span};
 
 use super::{Access, Item, status};
 use crate::{
-    event::words::number,
+    base::words::number,
     runtime::ssh::{
         connect::{AuthMethod, RootAccess},
         prompt::Prompt,

@@ -3,7 +3,7 @@
 use super::{Item, checks};
 use crate::{
     app::certificates::sorting::FolderContents,
-    event::words::number,
+    base::words::number,
     ui::screen::{
         frame::{Context, Controls, FormView},
         kit::{Command, KeyHint, Panel, RowWriter, Theme},

@@ -4,8 +4,8 @@ use ratatui::text::{Line, Span};
 
 use super::{Id, Nodes};
 use crate::{
+    base::words::count,
     cluster::fault_tolerance,
-    event::words::count,
     logic::machine_list::Part,
     ui::screen::{
         frame::{Context, FormView},

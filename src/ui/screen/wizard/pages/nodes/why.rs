@@ -3,7 +3,7 @@
 use itertools::Itertools;
 
 use crate::{
-    event::words::count,
+    base::words::count,
     ui::screen::wizard::{
         Answers,
         answers::nodes::{LoginResult, LoginStage, Row, State, describe_tolerance},

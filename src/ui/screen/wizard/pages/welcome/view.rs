@@ -8,9 +8,11 @@ use ratatui::{
 use super::{MenuItem, Welcome, logo};
 use crate::{
     app::{cluster_list::Folder, known_clusters::ClusterSummary},
-    base::sanitize,
+    base::{
+        sanitize,
+        words::{capitalize, number},
+    },
     cluster::fault_tolerance,
-    event::words::{capitalize, number},
     logic::{machine_kind::MachineKind, script::quote},
     pki::Verdict,
     runtime::practice::Check,

@@ -5,8 +5,10 @@ use ratatui::text::Line;
 
 use super::{FailureAction, FailurePanel, has_cluster_headline};
 use crate::{
-    event::Intent,
-    logic::findings::{FindingId, Fix},
+    logic::{
+        findings::{FindingId, Fix},
+        record::Intent,
+    },
     ui::screen::{
         cluster::{
             Live, fixes, live,
@@ -186,7 +188,7 @@ fn describe_problem(
 
 /// Answers whether it is safe to leave now.
 fn describe_leaving(cx: &Context) -> String {
-    if cx.run.is_restore() && cx.run.went {
+    if cx.run.is_restore() && cx.run.is_confirmed() {
         "Safe to leave? The cluster may be down until you run the restore again.".to_owned()
     } else if cx.run.diagnoses().iter().any(|found| found.id() == FindingId::TlsSwitchUnfinished) {
         "Safe to leave? The cluster may be down until you run `enable-tls` again.".to_owned()

@@ -1,43 +1,41 @@
-//! Counts the voters, and follows them through a restart. The program's view of a run shares this.
+//! Counts the voters, and follows them through a restart.
 
-use super::{REPLACE_DATA_TASK, START_TASK, Voter, VoterStatus};
 use crate::{
     cluster::{MemberName, quorum},
-    event::{Step, TaskId},
+    logic::{
+        record::change::{Voter, VoterStatus},
+        script::Transition,
+    },
 };
 
-pub(crate) fn is_up(voters: &[Voter], voter: &Voter) -> bool {
+pub(super) fn is_up(voters: &[Voter], voter: &Voter) -> bool {
     voter.status == VoterStatus::Serving
         || (voter.status == VoterStatus::Waiting && serving(voters) == 0)
 }
 
-pub(crate) fn has_quorum(voters: &[Voter]) -> bool {
+pub(super) fn has_quorum(voters: &[Voter]) -> bool {
     serving(voters) >= quorum(voters.len())
 }
 
-pub(crate) fn describe_count(voters: &[Voter]) -> String {
+pub(super) fn describe_count(voters: &[Voter]) -> String {
     let up = voters.iter().filter(|voter| is_up(voters, voter)).count();
     format!("{up} of {} up, {} needed", voters.len(), quorum(voters.len()))
 }
 
-pub(crate) fn start_task(voters: &mut [Voter], node: &MemberName, task: &TaskId) {
-    let starts = task.step == Step::Start && task.name == START_TASK;
-    let stops = task.step == Step::Configure && task.name == REPLACE_DATA_TASK;
-    if !starts && !stops {
-        return;
-    }
-
+pub(super) fn apply_transition(voters: &mut [Voter], node: &MemberName, transition: Transition) {
     if let Some(voter) = voters.iter_mut().find(|voter| voter.name == *node) {
-        voter.status = match voter.status {
-            _ if stops => VoterStatus::Down,
-            VoterStatus::Down | VoterStatus::Starting => VoterStatus::Starting,
-            _ => VoterStatus::Restarting,
+        voter.status = match (transition, voter.status) {
+            (Transition::Stopping | Transition::Retired, _) => VoterStatus::Down,
+            (Transition::Starting, VoterStatus::Down | VoterStatus::Starting) => {
+                VoterStatus::Starting
+            }
+            (Transition::Starting, _) => VoterStatus::Restarting,
         };
     }
 }
 
 /// The step ends only once the member has found a quorum, which ends the wait of all others.
-pub(crate) fn finish_start(voters: &mut [Voter], node: &MemberName) {
+pub(super) fn finish_start(voters: &mut [Voter], node: &MemberName) {
     let is_starting =
         |voter: &Voter| matches!(voter.status, VoterStatus::Starting | VoterStatus::Restarting);
     if !voters.iter().any(|voter| voter.name == *node && is_starting(voter)) {

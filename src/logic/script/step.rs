@@ -97,35 +97,6 @@ impl Step {
     }
 }
 
-/// Who did a step on a node.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum By {
-    #[default]
-    Quorate,
-    /// The user, in a shell.
-    Person,
-}
-
-impl By {
-    #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
-    pub(super) fn is_default(&self) -> bool {
-        *self == Self::default()
-    }
-}
-
-/// How much help the user got with a task done by hand.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Hint {
-    /// A description of what to do, without the command.
-    Hint,
-    /// The command to type.
-    Line,
-    /// quorate did the task.
-    Done,
-}
-
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(self.id())

@@ -1,52 +1,38 @@
-//! The events of a run. This is the export format of the run log and of `--json`: one JSON object
-//! per line.
+//! Everything that can happen in a run.
 //!
-//! The types are frozen, so that exhaustive matches keep compiling. Whatever they cannot hold is under
-//! the line's key `detail`, which is internal.
-//! An event from a newer version parses as [`RunEvent::Unknown`].
+//! Logs store these events, and programs read them from `--json`. So variants and fields can be
+//! added, but their names in JSON never change.
 
-pub mod changes;
-pub mod drill;
-pub mod finding;
-pub mod observation;
-pub mod outcome;
-pub mod plan;
-pub mod remedy;
-pub mod state;
-pub mod step;
-pub mod table;
-pub mod words;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-pub use self::{
-    finding::{Finding, Severity},
-    observation::Observation,
-    outcome::{Ended, StepOutcome, TaskOutcome},
-    plan::{FileChange, Intent, Looked, MemberPlan, RunStarted, TaskPlan},
-    remedy::Remedy,
-    state::RunState,
-    step::{By, Hint, Step, TaskId},
+use super::{
+    By, Ended, FileChange, Hint, Looked, Observation, RunStarted, StepOutcome, TaskOutcome,
+    drill::Drilled,
+    exercise::ExerciseEvent,
+    guidance::{ManualMode, Pause},
+    mistake::Mistake,
+    prediction::PredictionEvent,
+    release_note::ReleaseNote,
+    shell::ShellScreen,
+    wizard::WizardAnswers,
 };
-use crate::cluster::MemberName;
+use crate::{
+    cluster::MemberName,
+    logic::{
+        findings::{Diagnosis, Finding},
+        script::{Step, TaskId, TaskPlan, Transition},
+        status::Status,
+        steps::install::remedy::Remedy,
+    },
+};
 
-/// The version of the run log that this program writes.
-pub const FORMAT: u32 = 1;
-
-/// An event with its timestamp.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Stamped {
-    /// Milliseconds since the run began.
-    pub ms: u64,
-    pub event: RunEvent,
-}
-
-/// One entry in the run log.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "is", rename_all = "snake_case")]
-pub enum RunEvent {
+pub enum Event {
     /// Always a run's first event. Later runs in the same log keep the first one's clock and `at`.
-    RunStarted(RunStarted),
+    RunStarted(Box<RunStarted>),
     /// An SSH connection attempt started.
     Connecting {
         node: MemberName,
@@ -78,12 +64,26 @@ pub enum RunEvent {
     Numbered {
         /// The number as `quorate plan` prints it: `7f3a-19c2`.
         plan: String,
-        /// The plan as text, for a ticket. Empty in older logs.
+        /// The plan as text, for a ticket.
         #[serde(default, skip_serializing_if = "String::is_empty")]
         text: String,
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         files: Vec<FileChange>,
     },
+    /// After the plan's number, or after the preflight of a check.
+    ReleaseNotes {
+        notes: Vec<ReleaseNote>,
+    },
+    /// The tasks of a setup that has not started. Logged only if the user asks to see them.
+    SetupScripts {
+        tasks: Vec<(MemberName, TaskPlan)>,
+        /// What a user would type instead, on each node.
+        #[serde(default)]
+        commands: BTreeMap<MemberName, Vec<String>>,
+    },
+    /// Preflight has found that the file's cluster does not exist yet, whatever else runs on its
+    /// nodes.
+    NoCluster,
     /// All checks are done and nothing has changed yet. The run is ready for confirmation.
     Ready,
     /// The user confirmed the run. Changes to the nodes start here.
@@ -98,6 +98,15 @@ pub enum RunEvent {
         step: Step,
         /// In execution order.
         tasks: Vec<TaskPlan>,
+        /// What a user types to do a task by hand, by the name of the task.
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        commands: BTreeMap<String, String>,
+        /// How the user's work is checked; `None` if quorate runs the step.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        mode: Option<ManualMode>,
+        /// How many of etcd's settings the step writes.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        settings: Option<usize>,
     },
     /// A task's probe ran.
     Probed {
@@ -112,6 +121,11 @@ pub enum RunEvent {
     TaskStarted {
         node: MemberName,
         task: TaskId,
+    },
+    /// A task starts or stops the node's member.
+    MemberTransition {
+        node: MemberName,
+        transition: Transition,
     },
     /// Output from a running task.
     Output {
@@ -131,6 +145,9 @@ pub enum RunEvent {
         percent: u8,
         /// A description of the current activity.
         doing: String,
+        /// Set while a file is sent to the node.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        upload: Option<UploadProgress>,
     },
     TaskEnded {
         node: MemberName,
@@ -165,7 +182,7 @@ pub enum RunEvent {
     },
     /// Output in the user's shell matched a known error.
     Overheard {
-        finding: Finding,
+        finding: Box<Finding>,
     },
     /// The user asked for help with a task.
     Hinted {
@@ -191,7 +208,7 @@ pub enum RunEvent {
     },
     /// An error or a warning was found.
     Found {
-        finding: Finding,
+        finding: Box<Finding>,
     },
     /// A failed node was compared with the others.
     Compared {
@@ -222,9 +239,12 @@ pub enum RunEvent {
     StopAsked {
         /// Whether to stop without waiting for the running change.
         at_once: bool,
+        /// Stopping right away would harm the cluster, so the run continues for a while.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        finishes_first: bool,
     },
     Drill {
-        what: drill::Drilled,
+        what: Drilled,
     },
     /// A failed node is being retried, which clears its earlier failure.
     Retried {
@@ -236,14 +256,94 @@ pub enum RunEvent {
     /// The requested work finished. The run stays open, so that the user can continue from here.
     Judged {
         ended: Ended,
+        /// The command that continues a run that did not finish.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        continue_with: Option<String>,
+        /// Every member has given the same hash of its keys.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        has_proved_data_equal: bool,
     },
     /// Always the last event, unless the program was killed.
     RunEnded {
         ended: Ended,
+        /// The command that continues a run that did not finish.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        continue_with: Option<String>,
+        /// Every member has given the same hash of its keys.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        has_proved_data_equal: bool,
     },
-    /// An event from a newer version. It parses, but [`RunState`] ignores it.
+    /// Where the changes to an existing cluster wait for the user; `None` once they continue.
+    Paused {
+        pause: Option<Pause>,
+    },
+    /// A poll after the verdict, if its result differs from the previous one.
+    StatusPolled(Status),
+    /// The screen has offered to repair the fault that the latest poll has found.
+    RepairOffered,
+    /// Right after the start of a log, if the wizard has led to it.
+    Wizard(WizardAnswers),
+
+    // The lab.
+    /// From now on, the run checks the user's work on all nodes.
+    Following,
+    /// The steps of a setup that are not done on a node: after Preflight, and whenever the user's
+    /// work has changed them.
+    OpenSteps {
+        node: MemberName,
+        steps: BTreeSet<Step>,
+    },
+    /// The user has opened the checklist of a step.
+    ChecklistOpened {
+        node: MemberName,
+        step: Step,
+        /// A command appears only when the user asks for it.
+        hides_commands: bool,
+    },
+    /// The user has chosen whether checklists hide their commands from now on.
+    CommandsChosen {
+        are_hidden: bool,
+    },
+    /// The user has asked to see a hidden command.
+    CommandRevealed {
+        node: MemberName,
+        task: TaskId,
+    },
+    /// quorate typed a command into the user's shell.
+    CommandTyped {
+        node: MemberName,
+        /// `None` in a shell for a repair.
+        task: Option<TaskId>,
+    },
+    /// A check has caught a mistake in work by hand. The same one can be logged again.
+    MistakeCaught(Mistake),
+    ShellScreen(ShellScreen),
+    Exercise(ExerciseEvent),
+    Prediction(PredictionEvent),
+
+    /// An event from a newer version. quorate reads past it, and never writes it.
     #[serde(other)]
     Unknown,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UploadProgress {
+    pub sent: u64,
+    /// The size of the file.
+    pub bytes: u64,
+}
+
+impl Event {
+    /// Tasks that quorate runs, and for which it shows no commands.
+    pub fn planned(node: MemberName, step: Step, tasks: Vec<TaskPlan>) -> Self {
+        Self::Planned { node, step, tasks, commands: BTreeMap::new(), mode: None, settings: None }
+    }
+}
+
+impl From<Diagnosis> for Event {
+    fn from(diagnosis: Diagnosis) -> Self {
+        Self::Found { finding: Box::new(diagnosis.finding()) }
+    }
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]

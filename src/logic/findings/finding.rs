@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Diagnosis;
 use crate::cluster::MemberName;
 
 /// Whether a finding blocks the run.
@@ -14,7 +15,7 @@ pub enum Severity {
     Stop,
 }
 
-/// A problem detected by a probe, by verification or in a log.
+/// A [`Diagnosis`] in words. The log keeps both, so a replay shows the words of its time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
     /// The catalog ID, as passed to `quorate explain`.
@@ -29,32 +30,23 @@ pub struct Finding {
     #[serde(default)]
     pub evidence: Vec<String>,
     pub remedy: String,
+    /// The headline without the node's name, if that makes a difference.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub local_headline: Option<String>,
+    /// Decisions read this. The sentences are only shown.
+    pub diagnosis: Diagnosis,
 }
 
 impl Finding {
-    /// Creates a finding that stops the run, with no evidence.
-    #[must_use]
-    pub fn stop(
-        id: &str,
-        node: Option<&MemberName>,
-        says: String,
-        cause: &str,
-        remedy: impl Into<String>,
-    ) -> Self {
-        Self {
-            id: id.to_owned(),
-            node: node.cloned(),
-            severity: Severity::Stop,
-            says,
-            cause: cause.to_owned(),
-            evidence: Vec::new(),
-            remedy: remedy.into(),
-        }
+    /// The headline for a page that is about the finding's node.
+    pub fn local_headline(&self) -> &str {
+        self.local_headline.as_ref().unwrap_or(&self.says)
     }
 
-    /// Downgrades the finding to a warning.
-    #[must_use]
-    pub fn look(self) -> Self {
-        Self { severity: Severity::Look, ..self }
+    /// Whether a user could not tell the two apart, so that a list shows only one.
+    pub fn reads_like(&self, other: &Self) -> bool {
+        (&self.id, &self.node, self.severity) == (&other.id, &other.node, other.severity)
+            && (&self.says, &self.cause, &self.remedy) == (&other.says, &other.cause, &other.remedy)
+            && self.evidence == other.evidence
     }
 }

@@ -1,4 +1,4 @@
-//! The outcomes of tasks, steps and runs.
+//! The outcomes of tasks, steps and runs, and who has done the work.
 
 use serde::{Deserialize, Serialize};
 
@@ -55,4 +55,33 @@ pub enum Ended {
     Refused,
     /// Stopped by the user.
     Stopped,
+}
+
+/// Who did a step on a node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum By {
+    #[default]
+    Quorate,
+    /// The user, in a shell.
+    Person,
+}
+
+impl By {
+    #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+    pub(super) fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+/// How much help the user got with a task done by hand.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Hint {
+    /// A description of what to do, without the command.
+    Hint,
+    /// The command to type.
+    Line,
+    /// quorate did the task.
+    Done,
 }

@@ -1,12 +1,15 @@
-//! The plan that a run announces up front: its purpose, its members and the tasks of its steps.
+//! The plan that a run announces up front: its purpose, its members and its steps.
 
 use serde::{
     Deserialize, Deserializer, Serialize,
     de::{IntoDeserializer, value},
 };
 
-use super::{Step, TaskId};
-use crate::cluster::{Address, ClusterId, ClusterName, MemberId, MemberName, Token};
+use super::syllabus::Syllabus;
+use crate::{
+    cluster::{ClusterId, ClusterName, MemberName, MemberPlan, Token},
+    logic::{script::Step, steps::OperationKind},
+};
 
 /// The header of a run, with enough data to render the run without contacting a node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -24,7 +27,7 @@ pub struct RunStarted {
     pub cluster: ClusterName,
     /// The predicted cluster ID.
     pub cluster_id: ClusterId,
-    /// The token that the IDs derive from. `None` in older logs.
+    /// The token that the IDs derive from. `None` if it is not known; a report then names none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token: Option<Token>,
     /// In cluster file order.
@@ -34,6 +37,22 @@ pub struct RunStarted {
     pub steps: Vec<Step>,
     /// The wrapper around every script that runs on a node.
     pub frame: String,
+    pub operation: OperationKind,
+    /// etcd comes from an upstream release, not from the distribution's package.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub installs_release: bool,
+    /// The cluster file says that Kubernetes uses the cluster.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_for_kubeadm: bool,
+    /// The name that the practice machines were built for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub student: Option<String>,
+    /// The course that the run follows; `None` outside a lab.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub course: Option<Syllabus>,
+    /// Names the cluster in a command, if its name leads to another copy of its folder.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub argument: Option<String>,
 }
 
 fn deserialize_known_steps<'de, D: Deserializer<'de>>(
@@ -55,17 +74,12 @@ pub struct Looked {
     /// Whether the view was the step's lesson, rather than the overview of all nodes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub guided: bool,
-    /// Whether the view was the shell for doing the step by hand. Absent in older logs.
+    /// Whether the view was the shell for doing the step by hand.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub by_hand: bool,
-}
-
-/// A planned member, with its expected ID.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct MemberPlan {
-    pub name: MemberName,
-    pub address: Address,
-    pub id: MemberId,
+    /// Whether a replay's chapters follow the view. During changes, they follow the run's steps.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub leads_chapters: bool,
 }
 
 /// A planned change to a file on a node.
@@ -102,17 +116,15 @@ pub enum Intent {
     Members,
 }
 
-/// A task as it is shown, run and exported.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct TaskPlan {
-    pub id: TaskId,
-    /// A one-line description.
-    pub title: String,
-    /// The probe script. Exit status 0 means that no change is needed.
-    pub holds: String,
-    /// The script that makes the change.
-    pub change: String,
-    /// The script that reverts the change.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub undo: Option<String>,
+#[cfg(test)]
+impl RunStarted {
+    /// A run on live machines, with all steps of a setup.
+    pub(crate) fn sample(intent: Intent, members: &[MemberPlan]) -> Self {
+        let start = serde_json::json!({
+            "format": super::FORMAT, "quorate": "0.1.0", "at": "2026-11-22T12:03:00Z", "frame": "",
+            "intent": intent, "operation": "apply", "steps": Step::BOOTSTRAP,
+            "cluster": "c", "cluster_id": "2", "members": members,
+        });
+        serde_json::from_value(start).unwrap()
+    }
 }

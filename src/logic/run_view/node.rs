@@ -3,12 +3,17 @@
 use std::collections::VecDeque;
 
 use crate::{
-    cluster::MemberId,
-    event::{
-        By, Finding, Hint, MemberPlan, Remedy, Step, StepOutcome, TaskId, TaskOutcome, TaskPlan,
-        observation::{NodeSeen, PathSeen},
+    cluster::{MemberId, MemberPlan},
+    logic::{
+        findings::Finding,
+        record::{By, Hint, StepOutcome, TaskOutcome},
+        script::{Step, TaskId, TaskPlan},
+        steps::install::remedy::Remedy,
+        survey::{
+            MemberAnswer,
+            observation::{NodeSeen, PathSeen},
+        },
     },
-    logic::survey::MemberAnswer,
 };
 
 /// The state of a node, accumulated from a run's events.
@@ -48,8 +53,8 @@ pub struct NodeState {
     pub member: Option<MemberAnswer>,
     /// The results of connecting to the other members.
     pub paths: Vec<PathSeen>,
-    /// Whether the peer port responds, and whether the member has seen a leader.
-    pub quorum: Option<(bool, bool)>,
+    /// The member has answered the latest survey, or on its peer port while it starts.
+    pub has_answered: bool,
     /// The 99th percentile of WAL fsync latency in microseconds, and the number of samples.
     pub fsync: Option<(u64, u64)>,
 }
@@ -116,6 +121,12 @@ impl NodeState {
             self.watch = None;
         }
         self.step = Some(step);
+    }
+
+    /// A finished step that starts again was broken by the user, and later ones are checked again.
+    pub(super) fn reopen(&mut self, step: Step) {
+        self.ended.retain(|(ended, ..)| *ended < step);
+        self.tasks.retain(|task| task.plan.id.step <= step);
     }
 
     /// A step is replanned after a new survey; finished tasks keep their outcome.
@@ -208,13 +219,12 @@ impl NodeState {
             seen: None,
             member: None,
             paths: Vec::new(),
-            quorum: None,
+            has_answered: false,
             fsync: None,
         }
     }
 
     /// Whether the cluster exists, and this node is not in it.
-    #[must_use]
     pub fn is_outside(&self) -> bool {
         self.plan.id == MemberId::NONE
     }
@@ -226,28 +236,24 @@ impl NodeState {
     }
 
     /// The latest outcome of `step`, if it has ended on this node.
-    #[must_use]
     pub fn outcome(&self, step: Step) -> Option<StepOutcome> {
         self.ended.iter().rev().find(|(s, ..)| *s == step).map(|(_, outcome, _)| *outcome)
     }
 
     /// Whether the node has completed `step`.
-    #[must_use]
     pub fn is_past(&self, step: Step) -> bool {
         matches!(self.outcome(step), Some(StepOutcome::Done | StepOutcome::Unchanged))
     }
 
     /// Whether any step failed on this node.
-    #[must_use]
     pub fn failed(&self) -> bool {
         self.ended.iter().any(|(_, outcome, _)| *outcome == StepOutcome::Failed)
     }
 
     /// Whether any observation shows that the member is up.
-    #[must_use]
     pub fn up(&self) -> bool {
         self.member.is_some()
-            || self.quorum.is_some_and(|(answers, _)| answers)
+            || self.has_answered
             || matches!(self.outcome(Step::Start), Some(StepOutcome::Done | StepOutcome::Unchanged))
     }
 

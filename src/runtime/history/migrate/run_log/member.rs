@@ -17,7 +17,7 @@ use crate::logic::{
 const UNKNOWN_TERM: u64 = 0;
 
 /// Converts the `what` of the event `seen`.
-pub fn upgrade_observation(what: &mut Value) {
+pub(super) fn upgrade_observation(what: &mut Value) {
     match what.get("kind").and_then(Value::as_str) {
         Some("member") => upgrade_answer(what),
         Some("node") => upgrade_survey(what),
@@ -26,7 +26,7 @@ pub fn upgrade_observation(what: &mut Value) {
 }
 
 /// Converts a poll's result, which had each member's revision and read time beside its answer.
-pub fn upgrade_status(status: &mut Value) {
+pub(super) fn upgrade_status(status: &mut Value) {
     let members = status.get_mut("members").and_then(Value::as_array_mut);
     for member in members.into_iter().flatten().filter_map(Value::as_object_mut) {
         let readings = member.remove("readings");
@@ -80,9 +80,9 @@ fn upgrade_survey(survey: &mut Value) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        event::observation::NodeSeen,
-        logic::{status::Status, survey::MemberAnswer},
+    use crate::logic::{
+        status::Status,
+        survey::{MemberAnswer, observation::NodeSeen},
     };
 
     fn old_answer(term: u64, errors: &[&str]) -> Value {

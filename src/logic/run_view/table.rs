@@ -3,8 +3,11 @@
 use itertools::Itertools;
 use unicode_width::UnicodeWidthStr;
 
-use super::{RunState, observation::KnownMember};
-use crate::cluster::{Address, MemberId, MemberName};
+use super::RunView;
+use crate::{
+    cluster::{Address, MemberId, MemberName},
+    logic::survey::observation::KnownMember,
+};
 
 /// Renders `members` like `etcdctl member list -w table` up to 3.6; 3.7 draws other borders.
 /// `learners` adds the column that etcd 3.4 introduced.
@@ -66,7 +69,7 @@ pub fn predicted(members: &[(MemberName, Address, MemberId)]) -> Vec<KnownMember
 
 /// Renders the member list of the first member that responded.
 #[must_use]
-pub fn observed(state: &RunState) -> Option<String> {
+pub fn observed(state: &RunView) -> Option<String> {
     let seen = state.nodes.iter().find_map(|node| node.member.as_ref())?;
     Some(member_table(&seen.members, seen.version.knows_learners()))
 }
