@@ -7,10 +7,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use openssl::{
-    base64::{decode_block, encode_block},
-    pkey::PKey,
-};
+use openssl::{base64::decode_block, pkey::PKey};
 use ssh_key::LineEnding;
 use tracing::debug;
 use zeroize::Zeroizing;
@@ -122,9 +119,7 @@ impl KeyFile {
     fn decrypt(&self, passphrase: &Secret) -> Option<Secret> {
         let text = self.text.reveal();
         if let Ok(key) = ssh_key::PrivateKey::from_openssh(text) {
-            let Ok(open) = key.decrypt(passphrase.reveal()) else {
-                return decrypt_unparsed(&key, passphrase);
-            };
+            let open = key.decrypt(passphrase.reveal()).ok()?;
             let pem: Zeroizing<String> = open.to_openssh(LineEnding::LF).ok()?;
             return Some(Secret::new(pem.as_bytes().to_vec()));
         }
@@ -151,30 +146,6 @@ pub(super) fn is_certificate(blob: &[u8]) -> bool {
 pub(super) fn split_string(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let (length, rest) = bytes.split_first_chunk()?;
     rest.split_at_checked(usize::try_from(u32::from_be_bytes(*length)).ok()?)
-}
-
-/// Decrypts a key into an OpenSSH key file (OpenSSH's `PROTOCOL.key`), without parsing it.
-/// `ssh-key` 0.6 rejects a short ECDSA scalar, which one in four P-521 keys has.
-fn decrypt_unparsed(key: &ssh_key::PrivateKey, passphrase: &Secret) -> Option<Secret> {
-    let (secret, iv) = key.kdf().derive_key_and_iv(key.cipher(), passphrase.reveal()).ok()?;
-    let mut private = Zeroizing::new(key.key_data().encrypted()?.to_vec());
-    key.cipher().decrypt(&secret, &iv, &mut private, None).ok()?;
-    // With the right passphrase, it begins with the same number twice.
-    if private.get(..4)? != private.get(4..8)? {
-        return None;
-    }
-
-    // No cipher, no key derivation, and one key.
-    let header = b"openssh-key-v1\0\0\0\0\x04none\0\0\0\x04none\0\0\0\0\0\0\0\x01";
-    let public = key.public_key().to_bytes().ok()?;
-    let length = |field: &[u8]| u32::try_from(field.len()).ok().map(u32::to_be_bytes);
-    let blob = [&header[..], &length(&public)?, &public, &length(&private)?, &private].concat();
-
-    let text = Zeroizing::new(encode_block(&Zeroizing::new(blob)));
-    let mut lines = vec![&b"-----BEGIN OPENSSH PRIVATE KEY-----"[..]];
-    lines.extend(text.as_bytes().chunks(70));
-    lines.push(b"-----END OPENSSH PRIVATE KEY-----\n");
-    Some(Secret::new(lines.join(&b'\n')))
 }
 
 impl KeyCache {
@@ -233,22 +204,20 @@ mod tests {
         KeyFile::read(&file).unwrap()
     }
 
+    /// One in four P-521 keys has a short scalar, so all 32 keys lack one in one run of 10,000.
     #[test]
     fn an_ecdsa_key_with_a_short_scalar_is_decrypted() {
         let passphrase = Secret::from("open sesame".to_owned());
-        let is_short = |file: &KeyFile| {
-            let key = ssh_key::PrivateKey::from_openssh(file.text.reveal()).unwrap();
-            key.decrypt(passphrase.reveal()).is_err()
-        };
-        let generate = |_| generate_key(&["-t", "ecdsa", "-b", "521"], "open sesame");
-        let locked = (0..100).map(generate).find(is_short).unwrap();
-        assert!(locked.decrypt(&Secret::from("wrong".to_owned())).is_none());
+        for _ in 0..32 {
+            let locked = generate_key(&["-t", "ecdsa", "-b", "521"], "open sesame");
+            assert!(locked.decrypt(&Secret::from("wrong".to_owned())).is_none());
 
-        let file = tempfile::NamedTempFile::new().unwrap();
-        std::fs::write(&file, locked.decrypt(&passphrase).unwrap().reveal()).unwrap();
-        let output = Command::new("ssh-keygen").arg("-yf").arg(file.path()).output().unwrap();
-        let public = ssh_key::PublicKey::from_openssh(str::from_utf8(&output.stdout).unwrap());
-        assert_eq!(public.unwrap().to_bytes().ok(), locked.public);
+            let file = tempfile::NamedTempFile::new().unwrap();
+            std::fs::write(&file, locked.decrypt(&passphrase).unwrap().reveal()).unwrap();
+            let output = Command::new("ssh-keygen").arg("-yf").arg(file.path()).output().unwrap();
+            let public = ssh_key::PublicKey::from_openssh(str::from_utf8(&output.stdout).unwrap());
+            assert_eq!(public.unwrap().to_bytes().ok(), locked.public);
+        }
     }
 
     #[test]
