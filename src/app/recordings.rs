@@ -18,7 +18,7 @@ use crate::{
             find,
             narration::Narration,
             run_log_reader::{Chapter, RunLogError, RunLogReader},
-            runs,
+            runs::{self, Run},
         },
         video,
     },
@@ -139,9 +139,9 @@ fn parse_narration(path: &Path, text: &str) -> Result<Narration> {
     })
 }
 
-/// The events of the lab that ends with `log`.
-pub(crate) fn lab_events(log: &Path) -> Vec<Record> {
-    runs::lab(runs::newest_first(log)).into_iter().flat_map(|run| run.events).collect()
+/// The runs of the lab that ends with `log`. Each passes through `keep` as soon as it is read.
+pub(crate) fn lab_runs(log: &Path, keep: fn(Run) -> Run) -> Vec<Run> {
+    runs::lab(runs::newest_first(log).map(keep))
 }
 
 /// Fails before the slow rendering if the path is unusable, or exists without `--force`.

@@ -23,7 +23,7 @@ mod tests;
 pub mod verdict;
 mod voting;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 pub use self::member_tracker::FRESH_MS;
 use self::{
@@ -225,6 +225,17 @@ impl RunView {
         let (ms, step) = self.last_tick?;
         (ms == self.ms && self.is_confirmed() && step.has_tasks() && self.changes.is_empty())
             .then_some(step)
+    }
+
+    /// Frees the bulk of a finished run, which only the screen shows.
+    pub fn drop_scripts_and_output(&mut self) {
+        (self.plan_text, self.files, self.setup_scripts, self.setup_commands) = Default::default();
+        (self.activities, self.history) = Default::default();
+        for node in &mut self.nodes {
+            node.log = VecDeque::new();
+            node.tasks.iter_mut().for_each(|task| task.plan.drop_scripts());
+            node.tasks.shrink_to_fit();
+        }
     }
 
     /// Counts output of the node with this index, for a reader that skips the text.

@@ -37,7 +37,7 @@ use crate::{
     cluster::Release,
     logic::{record::Record, script::quote},
     runtime::{
-        history::runs,
+        history::runs::{self, Run},
         practice::{self, Options},
     },
     ui::plain::lines::Paint,
@@ -104,9 +104,9 @@ pub(crate) fn course(global: &GlobalArgs, command: &CourseCommand) -> Result<Exi
 }
 
 /// A report follows the course in its log. Prints a note if `--course` names another one.
-pub(super) fn note_if_not_followed(global: &GlobalArgs, events: &[Record]) -> Result<()> {
+pub(super) fn note_if_not_followed(global: &GlobalArgs, runs: &[Run]) -> Result<()> {
     let Some(chosen) = global.chosen_course()? else { return Ok(()) };
-    let logged = runs::split(events).into_iter().rev().find_map(|run| run.state.course);
+    let logged = runs.iter().rev().find_map(|run| run.state.course.as_ref());
     if logged.is_none_or(|logged| logged.digest != chosen.course.syllabus.digest) {
         let note = "quorate: the lab's last run did not follow this version of the course, and the \
                     report follows the run; to change that, run `quorate check` with --course";

@@ -13,7 +13,7 @@ use super::export::{Recording, anonymize_events, write_and_announce};
 use crate::{
     app::{
         Exit,
-        recordings::{check_output_path, demo_start, find_log, lab_events},
+        recordings::{check_output_path, demo_start, find_log, lab_runs},
         report_file,
         submissions::{self, Listing, Submission},
     },
@@ -25,7 +25,7 @@ use crate::{
         stream,
     },
     logic::{record::Record, student::Student},
-    runtime::history::runs,
+    runtime::history::runs::{self, Run},
     ui::{
         export::report::{
             self, Detail, answers,
@@ -81,12 +81,12 @@ pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
         check_output_path(out, args.force)?;
     }
 
-    let events = load_events(global, args)?;
+    let runs = load_runs(global, args)?;
     let detail = if args.commands { Detail::Commands } else { Detail::Summary };
-    let text = report::markdown(&events, detail);
+    let text = report::of_runs(&runs, detail);
 
     if let Some(out) = &args.out {
-        let is_lab = runs::split(&events).iter().any(|run| run.state.machines().is_lab());
+        let is_lab = runs.iter().any(|run| run.state.machines().is_lab());
         return save(global, args, out, text, is_lab);
     }
     stream::stdout().write_all(text.as_bytes())?;
@@ -94,14 +94,21 @@ pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
 }
 
 /// The runs of the whole lab, or only those in the file that the user has named.
-fn load_events(global: &GlobalArgs, args: &ReportArgs) -> Result<Vec<Record>> {
-    let mut events = Recording::open(global.quiet, &args.log)?.events;
-    if let Some(log) = find_log(&args.log).ok().filter(|log| *log != Path::new(&args.log)) {
-        events = lab_events(&log);
+fn load_runs(global: &GlobalArgs, args: &ReportArgs) -> Result<Vec<Run>> {
+    let keep =
+        if args.commands || args.anonymous { std::convert::identity } else { Run::condensed };
+    let named = Recording::open(global.quiet, &args.log)?.events;
+    let runs = match find_log(&args.log).ok().filter(|log| *log != Path::new(&args.log)) {
+        Some(log) => lab_runs(&log, keep),
+        None => runs::split(&named).into_iter().map(keep).collect(),
+    };
+    super::course::note_if_not_followed(global, &runs)?;
+    if !args.anonymous {
+        return Ok(runs);
     }
-    super::course::note_if_not_followed(global, &events)?;
 
-    if args.anonymous { anonymize_events(&events, &mut []) } else { Ok(events) }
+    let events: Vec<_> = runs.into_iter().flat_map(|run| run.events).collect();
+    Ok(runs::split(&anonymize_events(&events, &mut [])?))
 }
 
 /// Writes the report. The answers in a report that it replaces stay.

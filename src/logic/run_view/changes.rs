@@ -1,5 +1,7 @@
 //! The progress of the changes to an existing cluster, and the status of its voting members.
 
+use std::collections::BTreeMap;
+
 use super::{node::NodeState, voting};
 use crate::{
     cluster::MemberName,
@@ -21,6 +23,8 @@ pub struct Changes {
     phase: Phase,
     busy_node: Option<MemberName>,
     subject: Option<MemberName>,
+    /// When each change began, by its number, and the count of members then.
+    starts: BTreeMap<usize, (u64, String)>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -78,6 +82,11 @@ impl Changes {
     pub fn current(&self) -> Option<(usize, &ChangeRow)> {
         let mut numbered = (1..).zip(&self.rows);
         numbered.find(|(_, row)| matches!(row.status, ChangeStatus::Running { .. }))
+    }
+
+    /// When each change began, by its number, and [the count](Self::describe_count) then.
+    pub fn starts(&self) -> &BTreeMap<usize, (u64, String)> {
+        &self.starts
     }
 
     /// Whether the changes are over, and all nodes are being checked.
@@ -171,6 +180,10 @@ impl Changes {
             self.rows.push(ChangeRow { change: change.clone(), status });
         }
 
+        if let Some((number, _)) = self.current() {
+            let count = self.describe_count();
+            self.starts.entry(number).or_insert((ms, count));
+        }
         if has_begun {
             self.phase = if remaining.is_empty() { Phase::Verifying } else { Phase::Changing };
         }

@@ -74,6 +74,13 @@ pub struct TaskPlan {
     pub undo: Option<String>,
 }
 
+impl TaskPlan {
+    /// Frees their memory.
+    pub fn drop_scripts(&mut self) {
+        (self.holds, self.change, self.undo) = Default::default();
+    }
+}
+
 impl Task {
     /// Creates a task with no undo script and no follow-up survey.
     pub fn new(step: Step, name: &str, title: &str, probe: Script, change: Script) -> Self {

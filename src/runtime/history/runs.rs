@@ -12,13 +12,11 @@ use std::{
 use jiff::Timestamp;
 
 use super::run_log_reader;
-use crate::{
-    base::units::{TimeStyle, utc_time},
-    logic::{
-        record::{Event, Record, RunStarted},
-        run_view::RunView,
-    },
-};
+use crate::{base::units::{TimeStyle, utc_time}, logic::{record::{Event, Record, RunStarted, By}, run_view::RunView, script::{Step, TaskPlan}}};
+
+/// A report's fingerprint has the times of this many records at the start of a lab.
+/// They are few enough that a run has logged them before a report can be saved.
+pub const FIRST_RECORDS: usize = 20;
 
 /// One run, timed from its own start.
 #[derive(Clone, Debug)]
@@ -45,6 +43,36 @@ impl Run {
         self.state.has_reset_cluster()
     }
 
+    /// Keeps only what the summary of a lab needs, which is about a tenth. A lab can have thousands
+    /// of runs, if a timer checks its cluster.
+    #[must_use]
+    pub fn condensed(mut self) -> Self {
+        // The table of help has the titles of tasks.
+        let has_help = !self.state.help_uses().is_empty();
+        let last = self.events.len().saturating_sub(1);
+        let is_needed = |(index, record): &(usize, Record)| match record.event {
+            _ if *index < FIRST_RECORDS || *index == last => true,
+            Event::Planned { .. } => has_help,
+            Event::StepStarted { step, .. } => step == Step::Members,
+            Event::StepEnded { by, .. } => by == By::Person,
+            Event::StepUndone { .. } | Event::Looked(_) | Event::Watching { .. } => true,
+            Event::Found { .. } | Event::Overheard { .. } => true,
+            Event::Drill { .. } | Event::Judged { .. } => true,
+            _ => false,
+        };
+        let needed = self.events.into_iter().enumerate().filter(is_needed);
+        self.events = needed.map(|(_, record)| record).collect();
+        self.events.shrink_to_fit();
+
+        for record in &mut self.events {
+            if let Event::Planned { tasks, .. } = &mut record.event {
+                tasks.iter_mut().for_each(TaskPlan::drop_scripts);
+            }
+        }
+        self.state.drop_scripts_and_output();
+        self
+    }
+
     /// Compares tokens and addresses, because clusters can share a name, and IDs can change.
     pub fn has_same_cluster(&self, other: &RunStarted) -> bool {
         let is_shared = |address| other.members.iter().any(|m| m.address == address);
@@ -59,12 +87,15 @@ fn add_ms(at: &str, ms: u64) -> Option<Timestamp> {
 
 /// Splits events into runs, oldest first.
 pub fn split(events: &[Record]) -> Vec<Run> {
+    split_owned(events.iter().cloned())
+}
+
+fn split_owned(events: impl Iterator<Item = Record>) -> Vec<Run> {
     let mut runs: Vec<Run> = Vec::new();
     let mut start_ms = 0;
-    for Record { ms, event } in events {
-        let mut event = event.clone();
+    for Record { ms, mut event } in events {
         if let Event::RunStarted(started) = &mut event {
-            start_ms = if runs.is_empty() { 0 } else { *ms };
+            start_ms = if runs.is_empty() { 0 } else { ms };
             if let Some(time) = add_ms(&started.at, start_ms) {
                 started.at = utc_time(time, TimeStyle::Rfc3339);
             }
@@ -94,10 +125,10 @@ pub(super) fn logs_in(dir: &Path) -> Vec<PathBuf> {
 pub fn newest_first(log: &Path) -> impl Iterator<Item = Run> + use<> {
     let mut logs = log.parent().map_or_default(logs_in);
     logs.retain(|other| other.file_stem() <= log.file_stem());
-    logs.into_iter().rev().filter_map(|log| run_log_reader::stream(&log).ok()).flat_map(|events| {
-        let events: Vec<_> = events.map_while(Result::ok).collect();
-        split(&events).into_iter().rev()
-    })
+    logs.into_iter()
+        .rev()
+        .filter_map(|log| run_log_reader::stream(&log).ok())
+        .flat_map(|events| split_owned(events.map_while(Result::ok)).into_iter().rev())
 }
 
 /// Selects the newest run's lab, oldest first: the runs on its cluster since the machines were
@@ -114,9 +145,9 @@ pub fn lab(mut newest_first: impl Iterator<Item = Run>) -> Vec<Run> {
     lab
 }
 
-/// The [`lab`] that the next run continues: none, after a reset.
+/// The [`lab`] that the next run continues, condensed; none after a reset.
 pub fn continued_lab(newest_first: impl Iterator<Item = Run>) -> Vec<Run> {
-    lab(newest_first.take_while(|run| !run.is_reset()))
+    lab(newest_first.take_while(|run| !run.is_reset()).map(Run::condensed))
 }
 
 #[cfg(test)]

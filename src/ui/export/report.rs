@@ -54,8 +54,6 @@ use crate::{
 
 /// How much of a digest a report shows.
 const DIGEST_DIGITS: usize = 8;
-/// Few enough that a run has logged them before a report can be saved.
-const FINGERPRINT_RECORDS: usize = 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Detail {
@@ -67,14 +65,18 @@ pub enum Detail {
 
 /// Renders the report on all runs in `events` as Markdown.
 pub fn markdown(events: &[Record], detail: Detail) -> String {
-    let runs = runs::split(events);
-    let records: Vec<_> = runs.iter().map(|run| RunRecord::from_events(&run.events)).collect();
+    of_runs(&runs::split(events), detail)
+}
+
+/// Like [`markdown`]. For [`Detail::Summary`], the runs can be [condensed](Run::condensed).
+pub fn of_runs(runs: &[Run], detail: Detail) -> String {
+    let records: Vec<_> = runs.iter().map(RunRecord::of).collect();
     let latest = result::latest_run(&records);
     let (Some(first), Some(latest)) = (runs.first(), latest) else { return String::new() };
 
     let work = LabWork::of(runs.iter().map(|run| &run.state));
-    let effort = effort::measure(&runs);
-    let exercises = exercises::list(&runs);
+    let effort = effort::measure(runs);
+    let exercises = exercises::list(runs);
 
     // A run without a course gets the built-in course's questions, but
     // no requirements.
@@ -83,9 +85,9 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     let steps = work::steps(&records);
     let questions = syllabus.questions.iter().filter(|question| steps.contains(&question.step));
     let questions: Vec<_> = questions.map(|question| question.text.as_str()).collect();
-    let mut totals = count_totals(&runs, &work, &exercises, questions.len());
+    let mut totals = count_totals(runs, &work, &exercises, questions.len());
 
-    let mut out = render_header(&first.started, &runs, latest, course);
+    let mut out = render_header(&first.started, runs, latest, course);
     if let Some(Syllabus { required, waived, .. }) = course {
         let missing = required::missing(required, &work, &exercises);
         totals.missing = missing.len();
@@ -94,19 +96,19 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
         out.push_str(&required::render_waived(waived));
     }
 
-    out.push_str(&render_summary(&runs, &work, &effort));
+    out.push_str(&render_summary(runs, &work, &effort));
     out.push_str(&result::render(latest, runs.len(), !work.steps.is_empty()));
     out.push_str(&work::render_steps(&records, &work, &effort));
-    out.push_str(&predictions::render(&runs));
+    out.push_str(&predictions::render(runs));
     out.push_str(&help::render(help::uses(&records)));
-    let mistakes = mistakes::list(&runs);
+    let mistakes = mistakes::list(runs);
     out.push_str(&mistakes::render(&mistakes, &exercises));
-    out.push_str(&work::render_exercises(&runs));
-    out.push_str(&work::render_changes(&runs));
+    out.push_str(&work::render_exercises(runs));
+    out.push_str(&work::render_changes(runs));
     out.extend(runs.iter().map(|run| drill::render_drills(&run.events)));
     out.push_str(&render_problems(latest, !mistakes.is_empty()));
 
-    out.push_str(&ids::render(&first.started, &runs, &latest.state));
+    out.push_str(&ids::render(&first.started, runs, &latest.state));
     if detail == Detail::Summary {
         out.push_str(" To add every command that ran: `quorate report --commands`");
     }
@@ -124,13 +126,13 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
 
     out.push_str(&answers::render(&questions));
     if detail == Detail::Commands {
-        out.push_str(&commands::render(&runs, &records));
+        out.push_str(&commands::render(runs, &records));
     }
     out
 }
 
 /// Lists the findings that remain after the latest run.
-fn render_problems(latest: &RunRecord, has_mistakes: bool) -> String {
+fn render_problems(latest: &RunRecord<'_>, has_mistakes: bool) -> String {
     // The run has fixed what its final state no longer has, and the user has accepted a plan's costs.
     let problems = latest.findings.iter().filter(|(_, finding)| {
         latest.state.findings.iter().any(|remaining| remaining.reads_like(finding))
@@ -155,7 +157,7 @@ fn render_problems(latest: &RunRecord, has_mistakes: bool) -> String {
 fn render_header(
     first: &RunStarted,
     runs: &[Run],
-    latest: &RunRecord,
+    latest: &RunRecord<'_>,
     course: Option<&Syllabus>,
 ) -> String {
     let start =
@@ -207,7 +209,7 @@ fn short_digest(digest: &Digest) -> String {
 /// Tells labs apart by the timing of their first logins. A class can share its token and addresses,
 /// and two students can start in the same second.
 fn fingerprint(first: &Run) -> String {
-    let records = first.events.iter().take(FINGERPRINT_RECORDS);
+    let records = first.events.iter().take(runs::FIRST_RECORDS);
     let times: Vec<_> = records.flat_map(|record| record.ms.to_be_bytes()).collect();
     short_digest(&Digest::of(&times))
 }

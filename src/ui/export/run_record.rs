@@ -1,6 +1,6 @@
 //! Collects each task's results on each node, for the transcript and the report.
 
-use std::{collections::BTreeMap, ops::Range};
+use std::{borrow::Cow, collections::BTreeMap, ops::Range};
 
 use itertools::Itertools;
 
@@ -17,6 +17,7 @@ use crate::{
         script::{Step, TaskId, TaskPlan},
         survey::observation::NodeSeen,
     },
+    runtime::history::runs::Run,
 };
 
 /// One task's result on one node.
@@ -53,11 +54,9 @@ pub(crate) struct Task {
 
 /// A run's events, grouped by task and node.
 #[derive(Debug, Default)]
-pub(crate) struct RunRecord {
+pub(crate) struct RunRecord<'a> {
     /// The final state.
-    pub(crate) state: RunView,
-    /// When each change to an existing cluster began, by its number, and the count of members then.
-    pub(crate) change_starts: BTreeMap<usize, (u64, String)>,
+    pub(crate) state: Cow<'a, RunView>,
     /// In planning order.
     pub(crate) tasks: Vec<Task>,
     /// Each finding with its time in milliseconds.
@@ -70,26 +69,22 @@ pub(crate) struct RunRecord {
     step_ends: BTreeMap<Step, u64>,
 }
 
-impl RunRecord {
-    pub(crate) fn from_events(events: &[Record]) -> Self {
-        let mut run = Self::default();
-        for record in events {
-            run.state.apply(record);
-            run.apply(record.ms, &record.event);
+impl<'a> RunRecord<'a> {
+    pub(crate) fn of(run: &'a Run) -> Self {
+        let mut record = Self { state: Cow::Borrowed(&run.state), ..Self::default() };
+        for Record { ms, event } in &run.events {
+            record.apply(*ms, event);
         }
+
         // A drill moves the verdict's time, but is not part of the run's duration.
-        let verdict = events.iter().rfind(|s| matches!(s.event, Event::Judged { .. }));
-        run.state.judged_ms = verdict.map(|record| record.ms).or(run.state.judged_ms);
-        run
+        let verdict = run.events.iter().rfind(|s| matches!(s.event, Event::Judged { .. }));
+        if let Some(verdict) = verdict.filter(|verdict| Some(verdict.ms) != run.state.judged_ms) {
+            record.state.to_mut().judged_ms = Some(verdict.ms);
+        }
+        record
     }
 
     fn apply(&mut self, ms: u64, event: &Event) {
-        if let Some((number, _)) = self.state.changes.current() {
-            self.change_starts
-                .entry(number)
-                .or_insert_with(|| (ms, self.state.changes.describe_count()));
-        }
-
         match event {
             Event::StepStarted { node, step } => {
                 self.step_starts.entry((*step, node.clone())).or_insert(ms);

@@ -70,7 +70,7 @@ fn render_runs(events: &[Record], chapters: &[Chapter]) -> String {
                 |span: Range<u64>| span.start < offset + end && offset + start < span.end;
             chapters.is_empty() || spans(chapters).any(|(_, span)| overlaps(span))
         };
-        let body = render_body(&RunRecord::from_events(&run.events), &is_shown);
+        let body = render_body(&RunRecord::of(run), &is_shown);
         number += usize::from(!body.is_empty());
         if number > 1 && !body.is_empty() {
             let _ = writeln!(out, "# Run {number}, {}\n", escape_markdown(&run.started.at));
@@ -84,7 +84,7 @@ fn moment(ms: u64) -> Range<u64> {
     ms..ms + 1
 }
 
-fn render_body(run: &RunRecord, is_shown: IsShown<'_>) -> String {
+fn render_body(run: &RunRecord<'_>, is_shown: IsShown<'_>) -> String {
     let has_result = is_shown(moment(run.state.judged_ms.unwrap_or(run.state.ms)));
     let mut out = String::new();
     if has_result {
@@ -96,7 +96,7 @@ fn render_body(run: &RunRecord, is_shown: IsShown<'_>) -> String {
         }
         out.push_str(&render_result(run, &outcome_line(&run.state)));
     }
-    if has_result || run.change_starts.values().any(|(ms, _)| is_shown(moment(*ms))) {
+    if has_result || run.state.changes.starts().values().any(|(ms, _)| is_shown(moment(*ms))) {
         out.push_str(&render_changes(run));
     }
     for step in run.steps() {
@@ -108,7 +108,7 @@ fn render_body(run: &RunRecord, is_shown: IsShown<'_>) -> String {
 }
 
 /// Renders the outcome, the member table and the verification results.
-pub(super) fn render_result(run: &RunRecord, headline: &str) -> String {
+pub(super) fn render_result(run: &RunRecord<'_>, headline: &str) -> String {
     let state = &run.state;
     let mut out = String::new();
     let _ = writeln!(out, "{}\n", escape_markdown(headline));
@@ -124,14 +124,14 @@ pub(super) fn render_result(run: &RunRecord, headline: &str) -> String {
 }
 
 /// Renders the plan for an existing cluster, and how far it got.
-fn render_changes(run: &RunRecord) -> String {
+fn render_changes(run: &RunRecord<'_>) -> String {
     if run.state.changes.is_empty() {
         return String::new();
     }
     let mut out = "## Changes\n\n".to_owned();
     out.push_str(&table_header(&["step", "change", "started", "members before", "result"]));
     for (number, change) in (1..).zip(run.state.changes.rows()) {
-        let start = run.change_starts.get(&number);
+        let start = run.state.changes.starts().get(&number);
         let result = match change.status {
             ChangeStatus::Done { took_ms: Some(ms) } => format!("done in {}", precise_duration(ms)),
             ChangeStatus::Done { took_ms: None } => "done".to_owned(),
@@ -175,7 +175,7 @@ fn indented(block: &str) -> String {
     block.lines().map(|line| format!("    {line}\n")).collect()
 }
 
-fn render_step(run: &RunRecord, step: Step, is_shown: IsShown<'_>) -> String {
+fn render_step(run: &RunRecord<'_>, step: Step, is_shown: IsShown<'_>) -> String {
     let Some(started_ms) = run.step_started_ms(step) else {
         return format!("## {}\n\nNot reached.\n\n", step.title());
     };
@@ -202,7 +202,7 @@ fn render_step(run: &RunRecord, step: Step, is_shown: IsShown<'_>) -> String {
 }
 
 /// Renders a table with a row for each node that has started `step`.
-fn render_step_results(run: &RunRecord, step: Step) -> String {
+fn render_step_results(run: &RunRecord<'_>, step: Step) -> String {
     let mut out = table_header(&["node", "started", "result", "time"]);
     for node in &run.state.nodes {
         let node_started_ms = run.step_starts.get(&(step, node.plan.name.clone()));
@@ -231,7 +231,7 @@ fn render_step_results(run: &RunRecord, step: Step) -> String {
 }
 
 /// Renders each machine's state before the first change.
-pub(super) fn render_machines(run: &RunRecord) -> String {
+pub(super) fn render_machines(run: &RunRecord<'_>) -> String {
     let nodes = run.state.nodes.iter();
     let seen: Vec<_> = nodes.filter_map(|n| run.initial_nodes.get(&n.plan.name)).collect();
     if seen.is_empty() {

@@ -31,7 +31,7 @@ use crate::{
     pki::Validity,
     runtime::{
         engine::{RunCommand, Vault, connector::ssh::SshConnector, status::StatusReader},
-        history::{connections, run_log_reader::RunLogReader},
+        history::{connections, run_log_reader::RunLogReader, runs},
         ssh::Cancel,
     },
     ui::{
@@ -185,7 +185,8 @@ impl RunServices {
 
     /// Saves the report in a new file, with the answers of the lab's earlier reports beside it.
     fn save_report(&self) -> Result<SavedReport> {
-        let blank = report::markdown(&recordings::lab_events(&self.log), Detail::Summary);
+        let lab = recordings::lab_runs(&self.log, runs::Run::condensed);
+        let blank = report::of_runs(&lab, Detail::Summary);
         let (path, text) = report_file::save_new(&self.log, &blank, |text, earlier| {
             verify::is_same_cluster(text, earlier).then(|| answers::carry_over(text, earlier))
         })?;

@@ -18,7 +18,7 @@ use crate::{base::units::elapsed, logic::record::TaskOutcome, runtime::history::
 pub(super) const HEADING: &str = "## Commands of";
 
 /// Renders each run's machines, commands and problems.
-pub(super) fn render(runs: &[Run], records: &[RunRecord]) -> String {
+pub(super) fn render(runs: &[Run], records: &[RunRecord<'_>]) -> String {
     let mut out = String::new();
     for (run, record) in runs.iter().zip(records) {
         let intent = format!("{:?}", run.started.intent).to_lowercase();
@@ -36,7 +36,7 @@ pub(super) fn render(runs: &[Run], records: &[RunRecord]) -> String {
 }
 
 /// Lists every command with its nodes, start time and duration.
-fn render_tasks(run: &RunRecord) -> String {
+fn render_tasks(run: &RunRecord<'_>) -> String {
     let mut out = "quorate checked first whether each was needed. All ran as root.\n\n".to_owned();
     for step in run.steps() {
         let tasks: Vec<_> = run.tasks.iter().filter(|t| t.id.step == step).collect();

@@ -10,7 +10,7 @@ use crate::logic::{
 };
 
 /// Each use of help in a step, as a row's cells. The table of exercises has their help.
-pub(super) fn uses(records: &[RunRecord]) -> Vec<[String; 3]> {
+pub(super) fn uses(records: &[RunRecord<'_>]) -> Vec<[String; 3]> {
     let mut rows = Vec::new();
     for record in records {
         for HelpUse { node, task: id, help } in record.state.help_uses() {

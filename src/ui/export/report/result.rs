@@ -16,8 +16,8 @@ use crate::{
 };
 
 /// The last run that has learned something about the cluster, unlike one that was left at its review.
-pub(super) fn latest_run(runs: &[RunRecord]) -> Option<&RunRecord> {
-    let is_conclusive = |run: &&RunRecord| {
+pub(super) fn latest_run<'a>(runs: &'a [RunRecord<'a>]) -> Option<&'a RunRecord<'a>> {
+    let is_conclusive = |run: &&RunRecord<'_>| {
         run.state.is_confirmed()
             || run.state.answered() > 0
             || run.state.change_since_verdict().is_some()
@@ -25,7 +25,7 @@ pub(super) fn latest_run(runs: &[RunRecord]) -> Option<&RunRecord> {
     runs.iter().rfind(is_conclusive).or(runs.last())
 }
 
-pub(super) fn render(latest: &RunRecord, total_runs: usize, has_work_by_hand: bool) -> String {
+pub(super) fn render(latest: &RunRecord<'_>, total_runs: usize, has_work_by_hand: bool) -> String {
     let run = &latest.state;
     let (Some(status), Some(started)) = (run.change_since_verdict(), &run.started) else {
         let symbol = if run.succeeded() { '✓' } else { '✗' };

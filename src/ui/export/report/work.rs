@@ -34,7 +34,7 @@ use crate::{
 };
 
 /// The steps of all runs, in the order in which a run takes them.
-pub(super) fn steps(records: &[RunRecord]) -> Vec<Step> {
+pub(super) fn steps(records: &[RunRecord<'_>]) -> Vec<Step> {
     let mut steps: Vec<_> = records.iter().flat_map(RunRecord::steps).collect();
     steps.sort_unstable();
     steps.dedup();
@@ -54,7 +54,7 @@ pub(super) fn summary(work: &LabWork, effort: &Effort) -> Option<String> {
 }
 
 /// Renders a table of nodes and steps.
-pub(super) fn render_steps(records: &[RunRecord], work: &LabWork, effort: &Effort) -> String {
+pub(super) fn render_steps(records: &[RunRecord<'_>], work: &LabWork, effort: &Effort) -> String {
     let steps = steps(records);
     let mut nodes: Vec<&MemberName> = Vec::new();
     for node in records.iter().flat_map(|record| &record.state.nodes) {
