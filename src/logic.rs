@@ -19,3 +19,4 @@ pub mod steps;
 pub mod student;
 pub mod survey;
 pub mod training;
+pub mod verification;

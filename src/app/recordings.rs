@@ -11,7 +11,7 @@ use crate::{
         atomic_file,
         input_file::{FileKind, read_text},
     },
-    logic::record::{Record, RunStarted},
+    logic::record::RunStarted,
     runtime::{
         history::{
             excerpt::{Excerpt, ExcerptError},

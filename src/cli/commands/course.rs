@@ -35,9 +35,9 @@ use crate::{
         stream,
     },
     cluster::Release,
-    logic::{record::Record, script::quote},
+    logic::script::quote,
     runtime::{
-        history::runs::{self, Run},
+        history::runs::Run,
         practice::{self, Options},
     },
     ui::plain::lines::Paint,

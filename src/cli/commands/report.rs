@@ -24,7 +24,7 @@ use crate::{
         output::{print_note, terminal_width},
         stream,
     },
-    logic::{record::Record, student::Student},
+    logic::student::Student,
     runtime::history::runs::{self, Run},
     ui::{
         export::report::{

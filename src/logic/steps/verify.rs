@@ -5,18 +5,15 @@
 //! plan.
 
 pub mod data;
-mod findings;
 pub mod gateway;
 mod histogram;
 pub mod history;
 pub mod measurement;
-mod membership;
-mod paths;
+mod path_fault;
 pub mod peer_port;
 mod query;
 pub mod stall;
 pub mod strain;
-pub mod verdict;
 
 use openssl::base64::encode_block;
 
@@ -27,8 +24,7 @@ use crate::{
 };
 
 pub use self::{
-    findings::{DrillAccessError, findings, has_key_access, may_drill, was_refused},
-    paths::PathFault,
+    path_fault::PathFault,
     query::{Query, pad_beyond_mtu},
 };
 
@@ -129,4 +125,4 @@ fn whole(value: f64) -> u64 {
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

@@ -51,8 +51,8 @@ use crate::{
         record::{Ended, Event, Intent, Record, change::PlannedChange, guidance::Pause},
         run_view::RunView,
         script::Step,
-        steps::verify::measurement::proves_data_equal,
         survey::Facts,
+        verification::measured::proves_data_equal,
     },
     runtime::ssh::{Cancel, frame},
 };

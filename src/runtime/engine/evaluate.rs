@@ -24,14 +24,12 @@ use crate::{
         render::plan_text::{Basis, PlanText, review},
         run_view::RunView,
         script::quote,
-        steps::{
-            self, NodeContext, Operation, OperationKind, SurveyedNode, preflight,
-            verify::{
-                self,
-                verdict::{RunResults, is_success},
-            },
-        },
+        steps::{self, NodeContext, Operation, OperationKind, SurveyedNode, preflight, verify},
         survey::{Facts, observation::KnownMember, records::FileVersion},
+        verification::{
+            self,
+            outcome::{RunResults, is_success},
+        },
     },
     runtime::engine::{
         config::RunConfig,
@@ -464,11 +462,12 @@ pub fn after_run(
 
 fn verification_findings(config: &RunConfig, run: &RunProgress, state: &RunView) -> Vec<Diagnosis> {
     let verified = run.nodes.values().any(|progress| progress.verified);
-    let mut found = if verified { verify::findings(state, &run.measurements) } else { Vec::new() };
-    if verified && config.intent == Intent::Members && verify::was_refused(state) {
+    let mut found =
+        if verified { verification::findings(state, &run.measurements) } else { Vec::new() };
+    if verified && config.intent == Intent::Members && verification::was_refused(state) {
         found.push(findings::found(Key::OLD_CA, None, values!()));
     }
-    found.extend(verify::measurement::findings(state, &run.measurements, config.started_unix));
+    found.extend(verification::measured::findings(state, &run.measurements, config.started_unix));
 
     if config.intent == Intent::Up && run.preflight_passed() && !run.reconciles() {
         found.extend(reconcile::ignored_settings(
@@ -507,8 +506,8 @@ fn run_results(
         && !state.findings.iter().any(|f| f.id == FindingId::Restarted)
         && !found.iter().any(Diagnosis::is_blocker);
     // With authentication enabled, even a healthy cluster denies the test write.
-    let is_read_back_or_denied =
-        state.read_by.as_ref().is_some_and(|(_, same)| *same) || !verify::has_key_access(state);
+    let is_read_back_or_denied = state.read_by.as_ref().is_some_and(|(_, same)| *same)
+        || !verification::has_key_access(state);
     let has_warnings = found.iter().chain(&state.diagnoses()).any(|f| !f.is_note());
 
     RunResults {
@@ -546,7 +545,7 @@ fn client_findings(config: &RunConfig, run: &RunProgress, state: &RunView) -> Ve
 
     let keeps_former_ca = config.vault.keeps_former_ca();
     let members_ca = as_found::members_ca(surveyed_facts(run), keeps_former_ca, config.intent);
-    if members_ca == MembersCa::Old && !verify::was_refused(state) {
+    if members_ca == MembersCa::Old && !verification::was_refused(state) {
         members_ca.application_findings(config.vault.applications())
     } else {
         members_ca.findings(config.vault.applications())

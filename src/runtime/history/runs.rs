@@ -12,7 +12,14 @@ use std::{
 use jiff::Timestamp;
 
 use super::run_log_reader;
-use crate::{base::units::{TimeStyle, utc_time}, logic::{record::{Event, Record, RunStarted, By}, run_view::RunView, script::{Step, TaskPlan}}};
+use crate::{
+    base::units::{TimeStyle, utc_time},
+    logic::{
+        record::{By, Event, Record, RunStarted},
+        run_view::RunView,
+        script::{Step, TaskPlan},
+    },
+};
 
 /// A report's fingerprint has the times of this many records at the start of a lab.
 /// They are few enough that a run has logged them before a report can be saved.

@@ -8,6 +8,7 @@ use crate::{
         script::{Script, Task, TaskId, TaskPlan},
         steps::verify::{self, measurement::Measurement},
         survey::{MemberAnswer, observation::PathSeen},
+        verification,
     },
 };
 
@@ -114,7 +115,7 @@ impl Scene {
         };
         let (reported, cut_off) = (self.state.diagnoses(), case.cut_off());
         let verdict = Verdict { reported: &reported, cut_off: &cut_off, ..Verdict::default() };
-        let detected = case.detect(verify::findings(&self.state, &self.measurements));
+        let detected = case.detect(verification::findings(&self.state, &self.measurements));
         decide(detected, Occasion::Verdict(verdict)).to_vec()
     }
 

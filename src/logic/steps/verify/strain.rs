@@ -59,7 +59,7 @@ pub struct OverloadMetrics {
     /// The peers to which most round trips were slow.
     slow_peers: Vec<MemberId>,
     /// More than 1 in 100 syncs have held up a heartbeat, and too many for one hiccup.
-    pub(super) has_slow_disk: bool,
+    pub has_slow_disk: bool,
 }
 
 impl OverloadMetrics {

@@ -11,8 +11,8 @@ use crate::{
     logic::{
         record::{Ended, Event, Intent, TaskOutcome, drill::Drilled},
         script::Step,
-        steps::verify,
         training::drill::{self, StopPermission, may_stop},
+        verification,
     },
     runtime::engine::{
         command::DrillStep,
@@ -139,7 +139,7 @@ impl Coordinator {
     }
 
     fn begin_drill(&mut self, node: &MemberName) -> Result<(), String> {
-        verify::may_drill(&self.state).map_err(|error| error.to_string())?;
+        verification::may_drill(&self.state).map_err(|error| error.to_string())?;
         let member = self.state.nodes.iter().find_map(|node| node.member.as_ref());
         let version = member.map_or(releases::ASSUMED, |member| member.version);
         let (Some(connector), Some(inbox)) = (self.connector.clone(), self.inbox.clone()) else {

@@ -2,15 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{
-    measurement::{Measurements, inspected_members},
-    membership, paths, strain,
-};
+use super::{measured::inspected_members, membership, paths};
 use crate::{
     cluster::MemberName,
     logic::{
         findings::{self, Diagnosis, Finding, FindingId, Key, Severity, values},
         run_view::RunView,
+        steps::verify::{measurement::Measurements, strain},
         survey::{MemberAnswer, member_answer::AlarmKind},
     },
 };
