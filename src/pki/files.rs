@@ -16,14 +16,11 @@ use crate::{
     cluster::{Member, Secret, TlsPaths},
 };
 
-/// The maximum size of a certificate or key file, in bytes.
-pub const LONGEST: u64 = FileKind::CERTIFICATE.max_bytes;
-
 /// Reads a certificate or key file. The read is bounded. It waits for a pipe only if the path is
 /// one of a shell's, such as `/dev/stdin` or `/dev/fd/63`. UTF-16 is converted to UTF-8.
 ///
 /// # Errors
-/// If the path is unreadable, is a folder or a named pipe, or is larger than [`LONGEST`].
+/// If the path is unreadable, is a folder or a named pipe, or is too large for a certificate.
 pub fn read(path: &Path) -> io::Result<Vec<u8>> {
     let bytes = input_file::read(path, FileKind::CERTIFICATE).map_err(|error| {
         if error.kind() == io::ErrorKind::NotFound && path.to_string_lossy().contains('\\') {
