@@ -264,12 +264,6 @@ fn no_module_uses_a_higher_layer_or_more_than_its_row_allows() {
         if module == "logic::findings" {
             paths.remove("finding_values");
         }
-        // An event carries a survey's results, and tests read their sample logs as the program does.
-        if module == "event" {
-            paths.retain(|path| !path.starts_with("logic::survey::"));
-        } else if module == "logic::run_view" {
-            paths.remove("");
-        }
         for path in paths {
             let is_used = |(other, _): &&(String, String)| {
                 format!("{path}::").starts_with(&format!("{other}::"))
@@ -495,7 +489,7 @@ fn only_the_deciding_module_removes_findings() {
         assert_eq!(removals_of_findings(sample), [sample]);
     }
 
-    let exempt = ["src/logic/findings/decide", "src/event/"];
+    let exempt = ["src/logic/findings/decide"];
     let mut files = product_files(&root().join("src"));
     files.retain(|(path, code)| {
         !exempt.iter().any(|folder| path.starts_with(folder))
