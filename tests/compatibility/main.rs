@@ -2,4 +2,5 @@
 
 #[path = "../shared/isolation.rs"]
 mod isolation;
+mod json_names;
 mod stored;

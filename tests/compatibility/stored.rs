@@ -96,7 +96,7 @@ fn assert_plans_saved_members(folder: &Path, saved_plan: &str) {
 }
 
 /// Whether `new` says all that `old` says; it may say more, and leave out what is null.
-fn says_all(new: &Value, old: &Value) -> bool {
+pub(crate) fn says_all(new: &Value, old: &Value) -> bool {
     match (new, old) {
         (Value::Object(new), Value::Object(old)) => {
             let same = |(key, old)| says_all(new.get(key).unwrap_or(&Value::Null), old);

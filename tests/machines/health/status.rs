@@ -70,16 +70,20 @@ pub(crate) fn the_json_has_every_field_that_older_releases_printed(lab: &Lab) {
     let cluster = Scenario::prepared(lab);
     let assert_like = |sample: &str, code: i32| {
         let status = lab.quorate(&["status", cluster.save(), "--json"]);
-        let [new, old] = [&status.assert_exit(code).stdout, sample]
+        let [new, mut old] = [&status.assert_exit(code).stdout, sample]
             .map(|text| serde_json::from_str::<Value>(text).expect("JSON"));
+        // This cluster has no application.
+        old["applications"] = Value::Array(Vec::new());
         assert_has_fields(&new, &old, "status");
         assert_eq!((&new["health"], &new["can_lose"]), (&old["health"], &old["can_lose"]));
     };
     cluster.run(&["backup"]).assert_exit(0);
     assert_like(include_str!("../../fixtures/0.3-dev/status-healthy.json"), 0);
+    assert_like(include_str!("../../fixtures/0.9/operator/status-healthy.json"), 0);
     lab.run_on(N3, "systemctl stop etcd\n");
     cluster.await_serving(&cluster.others(N3));
     assert_like(include_str!("../../fixtures/0.3-dev/status-degraded.json"), 4);
+    assert_like(include_str!("../../fixtures/0.9/operator/status-one-stopped.json"), 4);
 }
 
 /// Asserts that `new` has every field of `old`, with a value of the same type.

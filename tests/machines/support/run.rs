@@ -86,6 +86,7 @@ pub(crate) fn arguments(command: &str) -> Vec<String> {
 
 /// Parses a run log.
 pub(crate) fn parse_log(log: &str) -> Vec<Record> {
+    assert!(!log.contains(r#""is":"unknown""#), "{log}");
     log.lines().map(|line| serde_json::from_str(line).expect("an event")).collect()
 }
 

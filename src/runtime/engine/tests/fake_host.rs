@@ -183,6 +183,7 @@ pub(crate) fn run(
     let run = start(config, Arc::new(FakeConnector(behavior, Arc::clone(world)))).unwrap();
     let mut state = RunView::default();
     for record in &run.events {
+        assert_ne!(record.event, Event::Unknown);
         state.apply(&record);
         react(&record.event, &run.commands);
         if let Event::RunEnded { ended, .. } = record.event {
