@@ -12,7 +12,7 @@ use std::{
 };
 
 use quorate::{
-    logic::record::{Ended, Event, Record},
+    logic::record::{Event, Record, RunOutcome},
     ui::{
         screen::{Context, Exit, Model, RunCommand, RunMode, view},
         terminal,
@@ -61,7 +61,7 @@ fn feed(log: Vec<Record>, events: &Sender<Record>, commands: &Receiver<RunComman
             || last && mode == "hold" && wait_for_stop(commands, Duration::from_hours(1));
         if ended {
             let event = Event::RunEnded {
-                ended: Ended::Stopped,
+                ended: RunOutcome::Stopped,
                 continue_with: None,
                 has_proved_data_equal: false,
             };

@@ -68,7 +68,7 @@ pub(crate) fn warnings(loaded: &LoadedCluster, backup: &Backup) -> Vec<String> {
     }));
     if backup.is_root_user_expired {
         let finding = expired_root_user(&backup.metadata.node, &loaded.argument());
-        warnings.push(format!("{} {}", finding.says, finding.remedy));
+        warnings.push(format!("{} {}", finding.headline, finding.remedy));
     }
     warnings
 }

@@ -259,8 +259,8 @@ pub(crate) fn expiry_warning(loaded: &LoadedCluster, now: Timestamp) -> Option<(
     let message = match (dates.verdict, ca_days.filter(|days| *days < i64::from(SOON))) {
         (Verdict::Ok, _) => return None,
         (_, Some(..0)) => "the CA has expired".to_owned(),
-        (Verdict::Look, Some(days)) => format!("the CA expires in {}", in_days(days)),
-        (Verdict::Look, None) => {
+        (Verdict::Warning, Some(days)) => format!("the CA expires in {}", in_days(days)),
+        (Verdict::Warning, None) => {
             format!("certificates expire in {}", in_days((bundle.ends()? - now) / DAY_SECS))
         }
         (Verdict::Wrong, _) => format!("certificates are not valid ({})", dates.brief),

@@ -50,7 +50,7 @@ pub(super) fn check(loaded: &LoadedCluster) -> Result<(), CopiedFolder> {
     );
     let finding =
         found(Key::COPIED_FOLDER, None, values).for_cluster(&loaded.file_argument()).finding();
-    Err(CopiedFolder(format!("{} {}\n{}", finding.says, finding.cause, finding.remedy)))
+    Err(CopiedFolder(format!("{} {}\n{}", finding.headline, finding.cause, finding.remedy)))
 }
 
 /// Another cluster that has one of this cluster's members' certificates as its own file.

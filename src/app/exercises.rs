@@ -143,7 +143,7 @@ impl PracticeMachines {
         let plan = TaskPlan {
             id: task.clone(),
             title: attempt.exercise.title.clone(),
-            holds: String::new(),
+            probe: String::new(),
             change: script.text.clone(),
             undo: None,
         };

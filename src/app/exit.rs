@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use crate::logic::record::Ended;
+use crate::logic::record::RunOutcome;
 
 /// The process exit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,14 +40,14 @@ impl From<Exit> for ExitCode {
     }
 }
 
-impl From<Ended> for Exit {
-    fn from(ended: Ended) -> Self {
+impl From<RunOutcome> for Exit {
+    fn from(ended: RunOutcome) -> Self {
         match ended {
-            Ended::Well => Self::Success,
-            Ended::WithFindings => Self::NeedsAttention,
-            Ended::Incomplete => Self::Incomplete,
-            Ended::Refused => Self::Refused,
-            Ended::Stopped => Self::Stopped,
+            RunOutcome::Succeeded => Self::Success,
+            RunOutcome::WithWarnings => Self::NeedsAttention,
+            RunOutcome::Incomplete => Self::Incomplete,
+            RunOutcome::Refused => Self::Refused,
+            RunOutcome::Stopped => Self::Stopped,
         }
     }
 }

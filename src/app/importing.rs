@@ -140,8 +140,8 @@ impl PendingImport {
         let sentences = match self.found.repair.clone() {
             Some(repair) => {
                 let repair = repair.for_cluster(&loaded.argument());
-                let Finding { says, cause, remedy, .. } = repair.finding();
-                let mut sentences = vec![says, cause, remedy];
+                let Finding { headline, cause, remedy, .. } = repair.finding();
+                let mut sentences = vec![headline, cause, remedy];
                 if repair.fixes().is_empty() {
                     sentences.push(format!(
                         "Then `quorate plan {} --live` shows the next step.",

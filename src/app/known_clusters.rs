@@ -24,7 +24,7 @@ use crate::{
     cluster::ClusterName,
     logic::{
         machine_kind::MachineKind,
-        record::{Ended, Intent},
+        record::{Intent, RunOutcome},
         run_view::RunView,
         script::Step,
         status::{Health, MemberStatus, NoAnswerKind},
@@ -69,10 +69,10 @@ impl ClusterSummary {
         let (verdict, summary) = match listed.folder {
             Folder::Known => (None, "reading its last run"),
             Folder::New if cluster_file::read(&listed.file).is_err() => {
-                (Some(Verdict::Look), UNREADABLE)
+                (Some(Verdict::Warning), UNREADABLE)
             }
             Folder::New => (None, "not checked from this folder yet"),
-            Folder::Deleted => (Some(Verdict::Look), "its cluster file is missing"),
+            Folder::Deleted => (Some(Verdict::Warning), "its cluster file is missing"),
         };
         let is_practice = listed.file.parent().is_some_and(is_practice_dir);
         Self {
@@ -138,7 +138,7 @@ fn read_records(listed: &ListedCluster) -> (ClusterSummary, Option<LiveQuery>) {
     let recorded = recorded_status(listed, run.as_ref(), loaded.as_ref(), &ZonedDateTime::now());
     // Any member that answers is the student's own.
     if !recorded.is_switched_off && loaded.as_ref().is_some_and(is_in_exam) {
-        let in_exam = recorded.with_verdict(Verdict::Look, "exam in progress");
+        let in_exam = recorded.with_verdict(Verdict::Warning, "exam in progress");
         return (ClusterSummary { unfinished: false, ..in_exam }, None);
     }
 
@@ -149,7 +149,9 @@ fn read_records(listed: &ListedCluster) -> (ClusterSummary, Option<LiveQuery>) {
 /// The newest of `runs`, apart from plans for a finished cluster that the user has never started.
 fn skip_abandoned_changes(mut runs: impl Iterator<Item = RunView>) -> Option<RunView> {
     let is_abandoned = |run: &RunView| {
-        is_unfinished(run) && !run.may_have_changed_nodes() && run.ended != Some(Ended::Refused)
+        is_unfinished(run)
+            && !run.may_have_changed_nodes()
+            && run.ended != Some(RunOutcome::Refused)
     };
     let last = runs.next()?;
     if !is_abandoned(&last) {
@@ -193,7 +195,7 @@ fn live_verdict(loaded: &LoadedCluster, was_up: bool) -> Option<(Verdict, String
         return None;
     }
     if !keys::can_connect(loaded, &keys::missing(loaded)) {
-        return Some((Verdict::Look, "this computer lacks a key".to_owned()));
+        return Some((Verdict::Warning, "this computer lacks a key".to_owned()));
     }
 
     let vault = open_certificates(loaded).ok()?;
@@ -212,14 +214,14 @@ fn live_verdict(loaded: &LoadedCluster, was_up: bool) -> Option<(Verdict, String
         Health::Degraded if status.members.iter().any(MemberStatus::is_unknown) => return None,
         // Nothing here logs in, so a firewall looks like a machine that is off.
         Health::Degraded if status.members.iter().any(|m| m.fails_with(NoAnswerKind::TimedOut)) => {
-            (Verdict::Look, format!("{up} of {total} answer"))
+            (Verdict::Warning, format!("{up} of {total} answer"))
         }
         Health::Healthy if served.awaits_installation() => {
-            (Verdict::Look, "renewal is not installed".to_owned())
+            (Verdict::Warning, "renewal is not installed".to_owned())
         }
         Health::Healthy => expiry_warning(loaded, Timestamp::now())
             .unwrap_or_else(|| (Verdict::Ok, format!("{up} of {total} up"))),
-        Health::Degraded => (Verdict::Look, format!("{up} of {total} up")),
+        Health::Degraded => (Verdict::Warning, format!("{up} of {total} up")),
         Health::NoWrites => (Verdict::Wrong, "no writes".to_owned()),
     })
 }
@@ -264,7 +266,7 @@ fn recorded_status(
     now: &ZonedDateTime,
 ) -> ClusterSummary {
     let mut cluster = summarize_run(listed, run, now);
-    let Some(loaded) = loaded else { return cluster.with_verdict(Verdict::Look, UNREADABLE) };
+    let Some(loaded) = loaded else { return cluster.with_verdict(Verdict::Warning, UNREADABLE) };
 
     cluster.machines = disposable::machine_kind(loaded);
     if run.is_none() && loaded.practice {
@@ -273,12 +275,12 @@ fn recorded_status(
     }
     if options_if_all_off(loaded).is_some() {
         cluster.is_switched_off = true;
-        return cluster.with_verdict(Verdict::Look, "switched off");
+        return cluster.with_verdict(Verdict::Warning, "switched off");
     }
 
     let is_half_changed = run.is_some_and(|run| is_unfinished(run) && run.may_have_changed_nodes());
     if is_half_changed || run.is_some_and(failed_check) {
-        ClusterSummary { verdict: Some(Verdict::Look), ..cluster }
+        ClusterSummary { verdict: Some(Verdict::Warning), ..cluster }
     } else if let Some((verdict, message)) = expiry_warning(loaded, now.timestamp()) {
         cluster.with_verdict(verdict, message)
     } else {
@@ -321,7 +323,7 @@ fn has_lock(file: &Path) -> bool {
 /// Whether the run was an `up` that did not finish.
 fn is_unfinished(run: &RunView) -> bool {
     let up = run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
-    up && !matches!(run.ended, Some(Ended::Well | Ended::WithFindings))
+    up && !matches!(run.ended, Some(RunOutcome::Succeeded | RunOutcome::WithWarnings))
 }
 
 fn was_reset(run: &RunView) -> bool {
@@ -340,8 +342,10 @@ fn describe_outcome(run: &RunView) -> String {
     let total = run.nodes.len();
     let done = |step: Step| run.nodes.iter().filter(|node| node.is_past(step)).count();
     match (started.intent, run.ended) {
-        (Intent::Reset, Some(Ended::Well)) => "reset".to_owned(),
-        (_, Some(Ended::Well | Ended::WithFindings)) => format!("{total} of {total} up"),
+        (Intent::Reset, Some(RunOutcome::Succeeded)) => "reset".to_owned(),
+        (_, Some(RunOutcome::Succeeded | RunOutcome::WithWarnings)) => {
+            format!("{total} of {total} up")
+        }
         (Intent::Up | Intent::Reset, _) if !run.may_have_changed_nodes() => {
             "checked, no changes yet".to_owned()
         }
@@ -362,14 +366,14 @@ mod tests {
     use super::*;
     use crate::logic::run_view::RunPhase;
 
-    fn run(intent: Intent, went: bool, ended: Option<Ended>) -> RunView {
+    fn run(intent: Intent, is_confirmed: bool, ended: Option<RunOutcome>) -> RunView {
         let log = include_str!("../../tests/fixtures/screens/healthy.ndjson");
         let mut run = RunView::default();
         for line in log.lines() {
             run.apply(&serde_json::from_str(line).unwrap());
         }
         run.started.as_mut().unwrap().intent = intent;
-        run.phase = if went { RunPhase::Confirmed } else { RunPhase::Review };
+        run.phase = if is_confirmed { RunPhase::Confirmed } else { RunPhase::Review };
         run.ended = ended;
         run
     }
@@ -380,15 +384,15 @@ mod tests {
         let now = Timestamp::UNIX_EPOCH.to_zoned_datetime(jiff::tz::TimeZone::UTC);
         let opens_setup = |run: RunView| summarize_run(&listed, Some(&run), &now).unfinished;
 
-        assert!(opens_setup(run(Intent::Reset, true, Some(Ended::Well))));
-        assert!(!opens_setup(run(Intent::Reset, false, Some(Ended::Stopped))));
+        assert!(opens_setup(run(Intent::Reset, true, Some(RunOutcome::Succeeded))));
+        assert!(!opens_setup(run(Intent::Reset, false, Some(RunOutcome::Stopped))));
     }
 
     #[test]
     fn an_abandoned_plan_is_continued_only_if_the_cluster_is_unfinished() {
         let abandoned = || run(Intent::Up, false, None);
         let interrupted = || run(Intent::Up, true, None);
-        let finished = |intent| run(intent, true, Some(Ended::Well));
+        let finished = |intent| run(intent, true, Some(RunOutcome::Succeeded));
         for (runs, is_continued) in [
             (vec![abandoned(), finished(Intent::Check)], false),
             (vec![abandoned(), abandoned(), finished(Intent::Up)], false),

@@ -200,7 +200,7 @@ mod tests {
         cluster::{Identity, file::tests::lab},
         logic::{
             findings::{FindingId, Severity},
-            record::{Ended, Intent},
+            record::{Intent, RunOutcome},
         },
         runtime::engine::{
             RunConfig,
@@ -236,12 +236,12 @@ mod tests {
         let every_probe_passes: Behavior = Arc::new(|_, _| Some(Ok(0)));
         let (view, ended) = fake_host::run(config, &world, every_probe_passes, |_, _| ());
 
-        assert_eq!(ended, Ended::Well);
+        assert_eq!(ended, RunOutcome::Succeeded);
         let warnings: Vec<_> =
             view.findings.iter().filter(|found| found.id == FindingId::LockNotRemoved).collect();
         let [warning] = warnings.as_slice() else { panic!("{:?}", view.findings) };
-        assert_eq!(warning.severity, Severity::Look);
-        assert!(warning.says.contains("os error"), "{}", warning.says);
+        assert_eq!(warning.severity, Severity::Warning);
+        assert!(warning.headline.contains("os error"), "{}", warning.headline);
         assert!(warning.remedy.contains(path.to_str().unwrap()), "{}", warning.remedy);
     }
 

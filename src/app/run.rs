@@ -24,7 +24,7 @@ use super::{
 };
 use crate::{
     logic::{
-        record::{Ended, Event, Record},
+        record::{Event, Record, RunOutcome},
         run_view::RunView,
         steps::OperationKind,
     },
@@ -49,7 +49,7 @@ pub(crate) struct Run {
 
 /// A run that has ended.
 pub(crate) struct FinishedRun {
-    pub ended: Ended,
+    pub ended: RunOutcome,
     /// The next run can continue this log.
     pub log: Option<RunLog>,
     /// A sentence, if the log could not be written to its end.
@@ -175,7 +175,7 @@ fn record(
         None => (None, None),
     };
     let mut log_warning = None;
-    let mut outcome = Ended::Incomplete;
+    let mut outcome = RunOutcome::Incomplete;
 
     for record in &engine.events {
         if let Some(file) = &mut log
@@ -194,7 +194,7 @@ fn record(
         }
         match record.event {
             // The run cannot continue, but the screen may stay open for hours.
-            Event::Judged { ended, .. } if ended != Ended::Incomplete => drop(lock.take()),
+            Event::Judged { ended, .. } if ended != RunOutcome::Incomplete => drop(lock.take()),
             Event::RunEnded { ended, .. } => outcome = ended,
             _ => {}
         }

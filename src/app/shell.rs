@@ -26,7 +26,7 @@ use crate::{
 pub(crate) enum ShellError {
     #[error("the cluster file names no certificate for it")]
     NoCertificate,
-    #[error("{} {}", .0.says, .0.cause)]
+    #[error("{} {}", .0.headline, .0.cause)]
     Survey(Box<Finding>),
 }
 

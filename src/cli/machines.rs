@@ -86,7 +86,7 @@ fn check_computer(global: &GlobalArgs, options: &Options) -> Result<()> {
     for check in checks {
         // Missing packages are installed next, and this process is already root.
         let is_handled = matches!(check.label.as_str(), "packages" | "root");
-        if check.verdict == Verdict::Look && !is_handled {
+        if check.verdict == Verdict::Warning && !is_handled {
             let warning = format!("{}: {}; {}", check.label, check.message, check.remedy);
             print_note(global, &format!("{} {warning}", paint.warning("!")))?;
         }

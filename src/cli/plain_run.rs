@@ -35,7 +35,7 @@ use crate::{
         status::for_run::RunStatus,
     },
     cluster::ClusterName,
-    logic::{record::Ended, run_view::RunView, steps::OperationKind},
+    logic::{record::RunOutcome, run_view::RunView, steps::OperationKind},
     pki::gitignore,
     runtime::engine::{RunCommand, RunConfig, connector::ssh::SshConnector},
     ui::plain::{Reporter, ask},
@@ -88,7 +88,7 @@ pub(crate) fn run_engine<W: Write>(
     mut config: RunConfig,
     connector: Arc<SshConnector>,
     reporter: &mut Reporter<W>,
-) -> Result<Ended> {
+) -> Result<RunOutcome> {
     let edits = PendingEdits::new(&loaded.file);
     let loaded = &mut loaded.clone();
     edits.adapt_to_kept_cluster(loaded, &mut config)?;

@@ -15,7 +15,7 @@ use crate::{
             catalog::tests::{REWORD_VARIABLE, advised_commands, every_diagnosis},
             found, values,
         },
-        record::{Ended, Event, Intent, Record},
+        record::{Event, Intent, Record, RunOutcome},
     },
     runtime::{
         engine::{
@@ -142,7 +142,7 @@ fn subprocess_decide_and_replay() {
     let mut check: Vec<_> = runs[0].iter().filter(|record| !is_outcome(record)).cloned().collect();
     check.retain(|record| !matches!(record.event, Event::Planned { .. }));
     for diagnosis in every_diagnosis(&node) {
-        for ended in [Ended::Incomplete, Ended::Refused] {
+        for ended in [RunOutcome::Incomplete, RunOutcome::Refused] {
             let end = [
                 Record::new(1, diagnosis.clone()),
                 Record::new(
@@ -160,7 +160,7 @@ fn subprocess_decide_and_replay() {
     check.push(Record::new(
         1,
         Event::RunEnded {
-            ended: Ended::Incomplete,
+            ended: RunOutcome::Incomplete,
             continue_with: None,
             has_proved_data_equal: false,
         },
@@ -174,8 +174,11 @@ fn subprocess_decide_and_replay() {
         writeln!(results, "{frame:?}\n{}", transcript::markdown(&log, &[])).unwrap();
     }
     fs::write(folder.join("results"), results).unwrap();
-    fs::write(folder.join("sample"), found(Key::NO_READ, Some(&node), values!()).finding().says)
-        .unwrap();
+    fs::write(
+        folder.join("sample"),
+        found(Key::NO_READ, Some(&node), values!()).finding().headline,
+    )
+    .unwrap();
 }
 
 #[test]

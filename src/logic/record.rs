@@ -22,8 +22,8 @@ use serde::{Deserialize, Serialize};
 pub use self::{
     event::{Event, UploadProgress},
     observation::Observation,
-    outcome::{By, Ended, Hint, StepOutcome, TaskOutcome},
-    plan::{FileChange, Intent, Looked, RunStarted},
+    outcome::{By, Hint, RunOutcome, StepOutcome, TaskOutcome},
+    plan::{FileChange, Intent, PageView, RunStarted},
 };
 use crate::cluster::url_login;
 
@@ -48,8 +48,10 @@ impl Record {
     pub(crate) fn without_url_logins(mut self) -> Self {
         // Only these come in floods. The others are searched as JSON, which misses no new field.
         let texts = match &mut self.event {
-            Event::Output { lines, .. } | Event::Probed { says: lines, .. } => lines.as_mut_slice(),
-            Event::Progress { doing, .. } => std::slice::from_mut(doing),
+            Event::Output { lines, .. } | Event::Probed { differences: lines, .. } => {
+                lines.as_mut_slice()
+            }
+            Event::Progress { activity, .. } => std::slice::from_mut(activity),
             _ => return self.hidden_as_json().unwrap_or(self),
         };
         for text in texts {
@@ -84,7 +86,7 @@ mod tests {
                     node: node(),
                     task: task(),
                     percent: 1,
-                    doing: url.into(),
+                    activity: url.into(),
                     upload: None,
                 },
                 Event::Marked { text: url.into() },

@@ -46,7 +46,7 @@ use crate::{
         findings::{Diagnosis, Finding, FindingId, Fix, Tag, UNKNOWN_CLUSTER},
         machine_kind::MachineKind,
         record::{
-            Ended, FileChange, Intent, Looked, RunStarted, StepOutcome, TaskOutcome,
+            FileChange, Intent, PageView, RunOutcome, RunStarted, StepOutcome, TaskOutcome,
             exercise::ExerciseEvent, release_note::ReleaseNote, shell::ShellPurpose,
             syllabus::Syllabus, wizard::WizardAnswers,
         },
@@ -74,7 +74,7 @@ pub struct RunView {
     pub files: Vec<FileChange>,
     pub phase: RunPhase,
     /// The user asked to stop.
-    pub stopping: bool,
+    pub is_stopping: bool,
     /// The earliest certificate expiry, in seconds since 1970.
     pub certificates_end: Option<i64>,
     /// The member through which the test value was written.
@@ -82,15 +82,15 @@ pub struct RunView {
     /// The member through which the test value was read back, and whether it matched.
     pub read_by: Option<(MemberName, bool)>,
     /// The view that the presenter opened last.
-    pub looked: Option<Looked>,
+    pub view: Option<PageView>,
     /// The most recent drill.
     pub drill: Option<DrillState>,
     /// The run's verdict.
-    pub ended: Option<Ended>,
+    pub ended: Option<RunOutcome>,
     /// When the verdict was reached, or confirmed by a drill, in milliseconds since the start.
     pub judged_ms: Option<u64>,
     /// No more events will follow.
-    pub over: bool,
+    pub is_over: bool,
     /// The time of the last event, in milliseconds since the start.
     pub ms: u64,
     pub operation: OperationKind,
@@ -332,7 +332,7 @@ impl RunView {
     /// The current mistakes in the step that the user does by hand on `node`.
     pub fn mistakes(&self, node: &MemberName) -> impl Iterator<Item = &Diagnosis> + use<'_> {
         let watch = self.node(node).and_then(|node| node.watch.as_ref());
-        watch.into_iter().flat_map(|watch| &watch.wrong).map(|mistake| &mistake.diagnosis)
+        watch.into_iter().flat_map(|watch| &watch.mistakes).map(|mistake| &mistake.diagnosis)
     }
 
     /// Whether `task` is among the latest tasks of `step` on `node`, and not from an earlier round.

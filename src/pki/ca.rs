@@ -36,12 +36,12 @@ pub enum BadAuthority {
         key: PathBuf,
     },
     /// An existing certificate and key cannot be reused.
-    #[error("{} exists, but {says}; move it, or choose another folder", .path.display())]
+    #[error("{} exists, but {problem}; move it, or choose another folder", .path.display())]
     BadPair {
         /// The certificate.
         path: PathBuf,
         /// The reason, as a clause.
-        says: String,
+        problem: String,
     },
     /// The CA has expired, so any certificate it signed would be expired too.
     #[error("the CA {} has expired", .0.display())]

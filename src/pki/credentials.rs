@@ -79,7 +79,7 @@ impl Candidate {
             && others.iter().all(|row| row.verdict != Verdict::Wrong);
         let end_unix =
             match others.into_iter().chain(dates).find(|row| row.verdict == Verdict::Wrong) {
-                Some(wrong) => Err(wrong.says),
+                Some(wrong) => Err(wrong.message),
                 None => bundle.ends().ok_or_else(|| "its dates cannot be read".to_owned()),
             };
         Self { pair, end_unix, is_due }
@@ -116,7 +116,7 @@ impl Request<'_> {
 
         let Candidate { pair, end_unix, is_due } = chosen;
         let [path, _] = paths;
-        let end_unix = end_unix.map_err(|says| BadAuthority::BadPair { path, says })?;
+        let end_unix = end_unix.map_err(|problem| BadAuthority::BadPair { path, problem })?;
         Ok(Credentials { ca, pair, origin, end_unix, is_due })
     }
 

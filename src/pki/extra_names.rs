@@ -61,8 +61,8 @@ pub(crate) fn require(
     if !missing.is_empty()
         && let Some(row) = passed
     {
-        row.verdict = Verdict::Look;
-        row.says = format!("{}, but not for {}", row.says, missing.join(", "));
+        row.verdict = Verdict::Warning;
+        row.message = format!("{}, but not for {}", row.message, missing.join(", "));
         row.remedy = Some(remedy);
     }
 }

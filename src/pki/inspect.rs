@@ -105,7 +105,7 @@ pub enum Verdict {
     /// The check passed.
     Ok,
     /// A warning: usable, but needs attention.
-    Look,
+    Warning,
     /// The check failed.
     Wrong,
 }
@@ -118,7 +118,7 @@ pub struct Requirement {
     /// A short value for a table cell, such as `364 d` or `P-256`. Can be empty.
     pub brief: String,
     /// The result, as a sentence without a period.
-    pub says: String,
+    pub message: String,
     /// How to fix the problem, in whole sentences. `None` if the check passed.
     pub remedy: Option<String>,
 }
@@ -130,31 +130,31 @@ const UNKNOWN_FILE: &str = "FILE";
 struct CheckResult {
     verdict: Verdict,
     brief: String,
-    says: String,
+    message: String,
     remedy: Option<String>,
-    /// The name of the member or the certificate that `says` begins with.
+    /// The name of the member or the certificate that `message` begins with.
     subject: Option<String>,
 }
 
 impl CheckResult {
-    fn ok(says: impl Into<String>) -> Self {
+    fn ok(message: impl Into<String>) -> Self {
         Self {
             verdict: Verdict::Ok,
             brief: String::new(),
-            says: says.into(),
+            message: message.into(),
             remedy: None,
             subject: None,
         }
     }
 
-    fn problem(verdict: Verdict, says: impl Into<String>, remedy: impl Into<String>) -> Self {
+    fn problem(verdict: Verdict, message: impl Into<String>, remedy: impl Into<String>) -> Self {
         let remedy = Some(remedy.into());
-        Self { verdict, brief: String::new(), says: says.into(), remedy, subject: None }
+        Self { verdict, brief: String::new(), message: message.into(), remedy, subject: None }
     }
 
     /// Puts `subject` in front of a result that so far has only its predicate.
     fn about(self, subject: String) -> Self {
-        Self { says: format!("{subject} {}", self.says), subject: Some(subject), ..self }
+        Self { message: format!("{subject} {}", self.message), subject: Some(subject), ..self }
     }
 
     fn brief(self, brief: impl Into<String>) -> Self {
@@ -207,7 +207,7 @@ impl Bundle {
         for (_, row) in
             rows.iter_mut().filter(|(_, row)| !row.subject.as_ref().is_some_and(is_member))
         {
-            row.says = format!("{}: {}", need.name, row.says);
+            row.message = format!("{}: {}", need.name, row.message);
         }
         requirements(rows)
     }
@@ -247,11 +247,11 @@ impl Bundle {
 
 fn requirements(rows: Vec<(Check, CheckResult)>) -> Vec<Requirement> {
     rows.into_iter()
-        .map(|(check, CheckResult { verdict, brief, says, remedy, .. })| Requirement {
+        .map(|(check, CheckResult { verdict, brief, message, remedy, .. })| Requirement {
             check,
             verdict,
             brief,
-            says,
+            message,
             remedy,
         })
         .collect()

@@ -17,7 +17,7 @@ use std::io::{self, Write};
 use self::outage::{Outage, Report};
 use crate::logic::{
     findings::Severity,
-    record::{Ended, Event, Record},
+    record::{Event, Record, RunOutcome},
     run_view::{RunView, node::Link},
     status::Status,
 };
@@ -127,7 +127,9 @@ impl<W: Write> Reporter<W> {
 
         match (self.options.verbosity, &event.event) {
             // Print blocking findings even with `--quiet`.
-            (Verbosity::Quiet, Event::Found { finding }) if finding.severity == Severity::Stop => {
+            (Verbosity::Quiet, Event::Found { finding })
+                if finding.severity == Severity::Blocker =>
+            {
                 lines::format_finding(finding, paint)
             }
             (Verbosity::Quiet, _) => Vec::new(),
@@ -144,7 +146,7 @@ impl<W: Write> Reporter<W> {
     ///
     /// # Errors
     /// If writing to the output fails.
-    pub fn finish(&mut self, ended: Ended, table: &str) -> io::Result<()> {
+    pub fn finish(&mut self, ended: RunOutcome, table: &str) -> io::Result<()> {
         if !self.options.json {
             let paint = lines::Paint(self.options.color);
             let summary = summary::summary(&self.state, ended, table, paint, self.has_full_summary);

@@ -44,7 +44,7 @@ pub use self::{
 use self::{effects::EffectRunner, services::set_capabilities};
 use crate::{
     logic::{
-        record::{Ended, Record},
+        record::{Record, RunOutcome},
         run_view::{cluster::ClusterState, history::History},
         steps::Request,
     },
@@ -68,7 +68,7 @@ pub struct RunBackend {
 pub struct Outcome {
     pub exit: Exit,
     /// `None` if the run had not ended yet.
-    pub ended: Option<Ended>,
+    pub ended: Option<RunOutcome>,
     /// The request for the next run, after [`Exit::Requested`].
     pub request: Arc<Request>,
     /// The cluster as it was last seen.

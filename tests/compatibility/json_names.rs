@@ -34,7 +34,8 @@ fn the_manual_lists_exactly_those_events() {
     let mut listed: Vec<_> = table.split('`').skip(1).step_by(2).collect();
     listed.sort_unstable();
 
-    let mut names: Vec<_> = events().map(|(_, old)| old["is"].as_str().unwrap().to_owned()).collect();
+    let mut names: Vec<_> =
+        events().map(|(_, old)| old["is"].as_str().unwrap().to_owned()).collect();
     names.sort();
     names.dedup();
     assert_eq!(listed, names);

@@ -198,7 +198,7 @@ fn inspect(global: &GlobalArgs, target: &Target) -> Result<Exit> {
 
     Ok(match worst {
         Verdict::Ok => Exit::Success,
-        Verdict::Look => Exit::NeedsAttention,
+        Verdict::Warning => Exit::NeedsAttention,
         Verdict::Wrong => Exit::Incomplete,
     })
 }

@@ -31,7 +31,7 @@ pub(crate) fn explain(args: &ExplainArgs) -> Result<Exit> {
     };
 
     writeln!(out, "{}\n", entry.id)?;
-    writeln!(out, "Problem  {}", entry.says)?;
+    writeln!(out, "Problem  {}", entry.headline)?;
     writeln!(out, "Cause    {}", entry.cause)?;
     writeln!(out, "Effect   {}", entry.means)?;
     let label = if findings::is_fault(id, entry.severity) { "To fix" } else { "Advice" };

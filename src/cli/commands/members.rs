@@ -14,7 +14,7 @@ use crate::{
         stream,
     },
     logic::{
-        record::{Ended, Intent},
+        record::{Intent, RunOutcome},
         run_view::verdict::RunVerdict,
     },
     ui::plain::{
@@ -45,7 +45,7 @@ pub(crate) fn members(global: &GlobalArgs, target: &Target) -> Result<Exit> {
         None => {}
     }
 
-    if ended != Ended::Well {
+    if ended != RunOutcome::Succeeded {
         let findings = reporter.state().findings.iter();
         let lines: Vec<_> =
             findings.flat_map(|finding| format_finding(finding, Paint(false))).collect();

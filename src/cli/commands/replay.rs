@@ -19,7 +19,7 @@ use crate::{
         args::GlobalArgs,
         output::{terminal_table, terminal_width},
     },
-    logic::record::{Ended, Event, Record},
+    logic::record::{Event, Record, RunOutcome},
     runtime::history::{
         chapters::{Chapter, index_at},
         excerpt::{Excerpt, split_poster},
@@ -173,7 +173,7 @@ fn play_plain(
         thread::sleep(POLL_INTERVAL);
         log.refresh().wrap_err("failed to read the log")?;
     }
-    player.finish_run(log.ended().unwrap_or(Ended::Incomplete))?;
+    player.finish_run(log.ended().unwrap_or(RunOutcome::Incomplete))?;
 
     if !global.quiet && !global.json {
         for note in log.notes() {
@@ -229,7 +229,7 @@ impl<'a> PlainPlayer<'a> {
         Ok(())
     }
 
-    fn finish_run(&mut self, ended: Ended) -> Result<()> {
+    fn finish_run(&mut self, ended: RunOutcome) -> Result<()> {
         if self.has_summary {
             self.reporter.finish(ended, &terminal_table(self.reporter.state()))?;
         }

@@ -161,7 +161,7 @@ fn mistakes(
     for mistake in common_mistakes::find(&loaded.cluster, member, &output, &observed.mistake_output)
     {
         let mistake = mistake.for_cluster(&loaded.argument()).finding();
-        lines.push(format!("  {} {} {}", paint.warning("!"), mistake.says, mistake.remedy));
+        lines.push(format!("  {} {} {}", paint.warning("!"), mistake.headline, mistake.remedy));
     }
     lines
 }

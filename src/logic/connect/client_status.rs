@@ -286,7 +286,7 @@ mod tests {
         ] {
             let client_status = client_status(way_in(hosts, "old new", issuer, true), Some(200));
             let cost = client_status.cost(false, true).unwrap().finding();
-            assert_eq!(cost.says.contains("locks out"), remedy.is_some(), "{hosts}: {cost:?}");
+            assert_eq!(cost.headline.contains("locks out"), remedy.is_some(), "{hosts}: {cost:?}");
             assert!(cost.remedy.contains(remedy.unwrap_or("reload Patroni")), "{hosts}: {cost:?}");
         }
     }
@@ -307,7 +307,7 @@ mod tests {
                 client_status.cost(true, true),
             ];
             for finding in all.iter().flatten().map(Diagnosis::finding) {
-                assert!(finding.says.contains("Patroni (db)"), "{finding:?}");
+                assert!(finding.headline.contains("Patroni (db)"), "{finding:?}");
                 let command = "`quorate connect patroni 'my dir' --name db`";
                 assert!(finding.remedy.contains(command), "{finding:?}");
             }

@@ -210,7 +210,11 @@ mod tests {
         ] {
             let found = find(&cluster, member, &[line.to_owned()], &[]);
             assert_eq!(found.iter().map(Diagnosis::id).collect::<Vec<_>>(), [id], "{line}");
-            assert!(found[0].finding().says.contains(fragment), "{}", found[0].finding().says);
+            assert!(
+                found[0].finding().headline.contains(fragment),
+                "{}",
+                found[0].finding().headline
+            );
             assert!(!found[0].finding().remedy.is_empty());
         }
 
@@ -235,7 +239,7 @@ mod tests {
         ];
         let found = find(&cluster, &cluster.members[0], &[], &start_log.map(str::to_owned));
         assert_eq!(found.len(), 1);
-        let says = found[0].finding().says;
+        let says = found[0].finding().headline;
         assert!(says.ends_with("for 14 s. Not stuck: waiting for the other members."));
     }
 

@@ -33,7 +33,8 @@ pub struct Explanation {
     #[serde(default)]
     pub only_as_last_line: bool,
     /// The headline, without the final period.
-    pub says: String,
+    #[serde(rename = "says")]
+    pub headline: String,
     /// The headline for several nodes or applications.
     plural: Option<String>,
     pub cause: String,
@@ -67,7 +68,8 @@ pub struct Explanation {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Overrides {
-    says: Option<String>,
+    #[serde(rename = "says")]
+    headline: Option<String>,
     plural: Option<String>,
     cause: Option<String>,
     remedy: Option<String>,
@@ -161,7 +163,7 @@ pub enum Tag {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Templates {
     pub(super) entry: &'static Explanation,
-    pub(super) says: &'static str,
+    pub(super) headline: &'static str,
     pub(super) plural: Option<&'static str>,
     pub(super) cause: &'static str,
     pub(super) remedy: &'static str,
@@ -195,8 +197,8 @@ impl Templates {
             templates.steps = &layer.steps;
         }
 
-        if let Some(says) = &layer.says {
-            templates.says = says;
+        if let Some(headline) = &layer.headline {
+            templates.headline = headline;
             templates.plural = layer.plural.as_deref();
         }
         templates.cause = layer.cause.as_deref().unwrap_or(templates.cause);
@@ -250,7 +252,7 @@ pub fn explain(id: &str) -> Option<Explanation> {
     let mut entry = entry(id)?.clone();
     let Templates { remedy, fixes, .. } = lookup(id, false)?;
     let on_node = |node: &str| ["node", "subject"].map(|name| (name.to_owned(), node.to_owned()));
-    for text in [&mut entry.says, &mut entry.cause, &mut entry.means] {
+    for text in [&mut entry.headline, &mut entry.cause, &mut entry.means] {
         *text = pattern::fill(text, &on_node("a node"));
     }
 
@@ -296,7 +298,7 @@ pub(super) fn explained_by(key: &str) -> impl Iterator<Item = &'static Inhibitio
 /// Whether a finding reports that something is broken, so that its remedy is a fix, and not advice.
 pub fn is_fault(id: &str, severity: Severity) -> bool {
     let harmless = [Tag::Advisory, Tag::Cost, Tag::Informational, Tag::Reminder];
-    severity == Severity::Stop || !harmless.into_iter().any(|tag| has_tag(id, tag))
+    severity == Severity::Blocker || !harmless.into_iter().any(|tag| has_tag(id, tag))
 }
 
 /// Resolves a key of [`found`](super::found). Without `is_report`, the entry's general messages
@@ -304,11 +306,12 @@ pub fn is_fault(id: &str, severity: Severity) -> bool {
 pub(super) fn lookup(key: &str, is_report: bool) -> Option<Templates> {
     let mut parts = key.split('/');
     let entry = entry(parts.next()?)?;
-    let Explanation { id, says, cause, remedy, remedy_of, short, fixes, conditional_fixes, .. } =
-        entry;
+    let Explanation {
+        id, headline, cause, remedy, remedy_of, short, fixes, conditional_fixes, ..
+    } = entry;
     let mut templates = Templates {
         entry,
-        says,
+        headline,
         plural: entry.plural.as_deref(),
         cause,
         remedy,
@@ -372,11 +375,12 @@ pub(crate) mod tests {
         if std::env::var_os(REWORD_VARIABLE).is_none() {
             return entry;
         }
-        let Explanation { says, cause, means, remedy, short, report, variants, .. } = &mut entry;
+        let Explanation { headline, cause, means, remedy, short, report, variants, .. } =
+            &mut entry;
         let overrides = variants.values_mut().chain([report]);
         let overrides =
-            overrides.flat_map(|o| [&mut o.says, &mut o.cause, &mut o.remedy, &mut o.short]);
-        for text in overrides.chain([short]).flatten().chain([says, cause, means, remedy]) {
+            overrides.flat_map(|o| [&mut o.headline, &mut o.cause, &mut o.remedy, &mut o.short]);
+        for text in overrides.chain([short]).flatten().chain([headline, cause, means, remedy]) {
             let mut is_name = false;
             let reword = |c: char| {
                 is_name = c == '{' || (is_name && c != '}');
@@ -397,9 +401,9 @@ pub(crate) mod tests {
     }
 
     fn sample(key: &str, node: &MemberName, wording: Wording) -> Diagnosis {
-        let Templates { says, cause, remedy, .. } =
+        let Templates { headline, cause, remedy, .. } =
             lookup(key, wording == Wording::Report).unwrap();
-        let names = [says, cause, remedy].into_iter().flat_map(pattern::names);
+        let names = [headline, cause, remedy].into_iter().flat_map(pattern::names);
         let values = names
             .filter(|name| !AUTOMATIC.contains(name))
             .map(|name| (name.to_owned(), "1".to_owned()));
@@ -555,7 +559,7 @@ pub(crate) mod tests {
             found(Key::NO_ANSWER_FAILED, Some(&node), values!(reason = "{odd} …", ago = ""))
                 .finding();
         assert_eq!(finding.id, "no-answer");
-        assert_eq!(finding.says, "n1 does not answer its clients: {odd} ….");
+        assert_eq!(finding.headline, "n1 does not answer its clients: {odd} ….");
         assert_eq!(finding.cause, "Its etcd has failed.");
         assert_eq!(lookup("no-answer/typo", true), None);
     }
@@ -583,13 +587,13 @@ pub(crate) mod tests {
     #[test]
     fn explains_known_ids_and_suggests_for_typos() {
         let entry = explain("waiting-for-quorum").unwrap();
-        assert!(entry.says.starts_with("a node is waiting"), "{}", entry.says);
+        assert!(entry.headline.starts_with("a node is waiting"), "{}", entry.headline);
         assert_eq!(explain("other-sa"), None);
         assert_eq!(nearest("other-sa"), Some("other-ca"));
         assert_eq!(nearest("zzz"), None);
         for id in ids() {
             let entry = explain(id).unwrap();
-            let all = [entry.says, entry.cause, entry.means, entry.remedy].concat();
+            let all = [entry.headline, entry.cause, entry.means, entry.remedy].concat();
             assert!(!all.contains('{'), "{all}");
         }
     }

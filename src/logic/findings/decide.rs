@@ -231,7 +231,7 @@ impl<'a> Occasion<'a> {
         match self {
             Self::Preflight(preflight) => preflight.severity(finding, all),
             // The run has judged by itself whether the cluster works.
-            Self::StatusInRun { .. } => Severity::Look,
+            Self::StatusInRun { .. } => Severity::Warning,
             _ => finding.severity,
         }
     }

@@ -98,12 +98,12 @@ pub fn found<V>(key: Key<V>, node: Option<&MemberName>, values: Values<V>) -> Di
 
 /// Like [`found`], but never a blocker, whatever the catalog says.
 pub fn warning<V>(key: Key<V>, node: Option<&MemberName>, values: Values<V>) -> Diagnosis {
-    Diagnosis { severity: Severity::Look, ..found(key, node, values) }
+    Diagnosis { severity: Severity::Warning, ..found(key, node, values) }
 }
 
 /// Like [`found`], but a blocker, whatever the catalog says.
 pub fn blocker<V>(key: Key<V>, node: Option<&MemberName>, values: Values<V>) -> Diagnosis {
-    Diagnosis { severity: Severity::Stop, ..found(key, node, values) }
+    Diagnosis { severity: Severity::Blocker, ..found(key, node, values) }
 }
 
 impl Diagnosis {
@@ -119,7 +119,7 @@ impl Diagnosis {
         Self {
             key: key.to_owned(),
             node: node.cloned(),
-            severity: templates.map_or(Severity::Stop, |templates| templates.entry.severity),
+            severity: templates.map_or(Severity::Blocker, |templates| templates.entry.severity),
             values,
             evidence: Vec::new(),
             lead: None,
@@ -157,9 +157,9 @@ impl Diagnosis {
 
     pub fn level(&self) -> Level {
         match self.severity {
-            Severity::Stop => Level::Blocker,
-            Severity::Look if self.has_tag(Tag::Informational) => Level::Note,
-            Severity::Look => Level::Warning,
+            Severity::Blocker => Level::Blocker,
+            Severity::Warning if self.has_tag(Tag::Informational) => Level::Note,
+            Severity::Warning => Level::Warning,
         }
     }
 
@@ -168,7 +168,7 @@ impl Diagnosis {
     }
 
     pub fn is_blocker(&self) -> bool {
-        self.severity == Severity::Stop
+        self.severity == Severity::Blocker
     }
 
     pub fn value<P: Placeholder>(&self, _: P) -> Option<&str> {
@@ -182,7 +182,7 @@ impl Diagnosis {
     /// Whether both have the same key, and the same values in their headlines.
     pub(super) fn is_same_problem(&self, other: &Self) -> bool {
         let mut names =
-            self.templates().into_iter().flat_map(|templates| pattern::names(templates.says));
+            self.templates().into_iter().flat_map(|templates| pattern::names(templates.headline));
         self.key == other.key
             && names.all(|name| self.value_by_name(name) == other.value_by_name(name))
     }
@@ -190,7 +190,7 @@ impl Diagnosis {
     /// Whether both have the same headline in the catalog, and the same values in it.
     pub(super) fn has_same_headline(&self, other: &Self) -> bool {
         let headline = |one: &Self| {
-            let (template, values) = (one.templates()?.says, one.placeholders());
+            let (template, values) = (one.templates()?.headline, one.placeholders());
             let value = |name| values.iter().find(|(key, _)| key == name).cloned();
             Some((template, pattern::names(template).map(value).collect::<Vec<_>>()))
         };
@@ -307,11 +307,11 @@ impl Diagnosis {
         };
         let mut values = self.placeholders();
 
-        let mut says = self.id().to_owned();
+        let mut headline = self.id().to_owned();
         let mut cause = String::new();
         let mut remedy = String::new();
         if let Some(templates) = self.templates() {
-            says = fill(templates.says, &values);
+            headline = fill(templates.headline, &values);
             cause = fill(templates.cause, &values);
             // A borrowed remedy brings its own fixes, so this one may lack its `{fix}`.
             if self.borrowed().is_none() {
@@ -333,18 +333,18 @@ impl Diagnosis {
             remedy = fill(other.remedy, &values);
         }
 
-        says.push_str(self.headline_end());
+        headline.push_str(self.headline_end());
         if let Some(effect) = &self.effect {
-            cause = std::mem::replace(&mut says, effect.finding().says);
+            cause = std::mem::replace(&mut headline, effect.finding().headline);
         }
 
         let local_headline =
-            Some(self.local_headline()).filter(|local| self.effect.is_none() && *local != says);
+            Some(self.local_headline()).filter(|local| self.effect.is_none() && *local != headline);
         Finding {
             id: self.id().to_owned(),
             node: self.node.clone(),
             severity: self.severity,
-            says,
+            headline,
             cause,
             evidence: self.evidence.clone(),
             remedy,
@@ -361,13 +361,13 @@ impl Diagnosis {
 
     /// The headline and the remedy, for an output that has one line for each problem.
     pub fn with_remedy(&self) -> String {
-        let Finding { says, remedy, .. } = self.finding();
-        format!("{says} {remedy}")
+        let Finding { headline, remedy, .. } = self.finding();
+        format!("{headline} {remedy}")
     }
 
     /// The headline without " on NODE", for a page that is about that node.
     pub fn local_headline(&self) -> String {
-        let template = self.templates().map_or(self.id(), |templates| templates.says);
+        let template = self.templates().map_or(self.id(), |templates| templates.headline);
         let headline = pattern::fill(&template.replacen(" on {node}", "", 1), &self.placeholders());
         headline + self.headline_end()
     }
@@ -380,14 +380,14 @@ impl Diagnosis {
     pub fn short(&self) -> String {
         let template = self
             .templates()
-            .map_or(self.id(), |templates| templates.short.unwrap_or(templates.says));
+            .map_or(self.id(), |templates| templates.short.unwrap_or(templates.headline));
         pattern::fill(template, &self.placeholders())
     }
 
     pub(super) fn templates(&self) -> Option<Templates> {
         let mut templates = catalog::lookup(&self.key, self.wording != Wording::LogLine)?;
         if self.value_by_name(MERGED_VALUE).is_some() {
-            templates.says = templates.plural.unwrap_or(templates.says);
+            templates.headline = templates.plural.unwrap_or(templates.headline);
         }
         Some(templates)
     }

@@ -10,9 +10,11 @@ use crate::cluster::MemberName;
 #[serde(rename_all = "snake_case")]
 pub enum Severity {
     /// A warning: the run continues.
-    Look,
+    #[serde(rename = "look")]
+    Warning,
     /// An error: the run cannot continue.
-    Stop,
+    #[serde(rename = "stop")]
+    Blocker,
 }
 
 /// A [`Diagnosis`] in words. The log keeps both, so a replay shows the words of its time.
@@ -24,7 +26,8 @@ pub struct Finding {
     pub node: Option<MemberName>,
     pub severity: Severity,
     /// A one-sentence headline: the subject, the problem and its effect on the cluster.
-    pub says: String,
+    #[serde(rename = "says")]
+    pub headline: String,
     pub cause: String,
     /// The observed lines that support the finding.
     #[serde(default)]
@@ -40,13 +43,14 @@ pub struct Finding {
 impl Finding {
     /// The headline for a page that is about the finding's node.
     pub fn local_headline(&self) -> &str {
-        self.local_headline.as_ref().unwrap_or(&self.says)
+        self.local_headline.as_ref().unwrap_or(&self.headline)
     }
 
     /// Whether a user could not tell the two apart, so that a list shows only one.
     pub fn reads_like(&self, other: &Self) -> bool {
         (&self.id, &self.node, self.severity) == (&other.id, &other.node, other.severity)
-            && (&self.says, &self.cause, &self.remedy) == (&other.says, &other.cause, &other.remedy)
+            && (&self.headline, &self.cause, &self.remedy)
+                == (&other.headline, &other.cause, &other.remedy)
             && self.evidence == other.evidence
     }
 }

@@ -341,11 +341,14 @@ mod tests {
     fn captures_are_substituted_into_messages() {
         let line = r#"x509: certificate is valid for icc-etcd-4, 10.9.9.9, not 198.18.30.35""#;
         let found = journal(&node(), &[line]);
-        assert_eq!(found[0].says, "A certificate is not valid for 198.18.30.35.");
+        assert_eq!(found[0].headline, "A certificate is not valid for 198.18.30.35.");
         let line =
             "E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 1412 (apt)";
         let busy = journal(&node(), &[line]);
-        assert_eq!(busy[0].says, "apt on icc-etcd-4 is busy: apt (process 1412) has locked it.");
+        assert_eq!(
+            busy[0].headline,
+            "apt on icc-etcd-4 is busy: apt (process 1412) has locked it."
+        );
         assert!(found[0].cause.contains("only for icc-etcd-4, 10.9.9.9,"), "{}", found[0].cause);
     }
 

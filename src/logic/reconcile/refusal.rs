@@ -231,7 +231,7 @@ mod tests {
     #[test]
     fn a_refusal_says_what_would_be_right() {
         let finding = refusal(&lab(), Reason::QuorumDataLost).finding();
-        assert_eq!(finding.says, "Too few members still have their data to form a quorum.");
+        assert_eq!(finding.headline, "Too few members still have their data to form a quorum.");
         assert_eq!(
             finding.remedy,
             "Bring back the disks with the missing data, or run `quorate restore FILE CLUSTER`."

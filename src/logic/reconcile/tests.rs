@@ -722,7 +722,7 @@ fn an_unfinished_run_blames_the_cluster_only_if_it_could_ask() {
     let says = |change: fn(&mut World)| {
         let mut world = serving(change);
         let assessment = world.assess();
-        summary(&world.cluster, &assessment, &[], None).finding().says
+        summary(&world.cluster, &assessment, &[], None).finding().headline
     };
     assert!(says(|w| w.surveys.clear()).contains("could not ask the cluster"));
     assert!(says(|w| w.power_off(5)).contains("has a quorum"));

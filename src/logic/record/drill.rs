@@ -7,7 +7,7 @@ use crate::cluster::{MemberId, MemberName};
 /// An event in a drill.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-pub enum Drilled {
+pub enum DrillEvent {
     /// The drill started, and both clients are running.
     Began {
         /// The node that the write client connects from.
@@ -22,7 +22,8 @@ pub enum Drilled {
     /// A drill command was refused.
     Refused {
         /// The reason, as a sentence.
-        says: String,
+        #[serde(rename = "says")]
+        reason: String,
     },
     /// A member is being stopped.
     Stopping {
@@ -68,7 +69,8 @@ pub enum Drilled {
     /// A drill action failed.
     Failed {
         /// The error, as a sentence.
-        says: String,
+        #[serde(rename = "says")]
+        error: String,
     },
     /// All acknowledged writes were read back, through a member that had been stopped.
     Checked {

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    By, Ended, FileChange, Hint, Looked, Observation, RunStarted, StepOutcome, TaskOutcome,
-    drill::Drilled,
+    By, FileChange, Hint, Observation, PageView, RunOutcome, RunStarted, StepOutcome, TaskOutcome,
+    drill::DrillEvent,
     exercise::ExerciseEvent,
     guidance::{ManualMode, Pause},
     mistake::Mistake,
@@ -52,13 +52,15 @@ pub enum Event {
         node: MemberName,
         reason: String,
         /// Whether quorate will try to reconnect.
-        again: bool,
+        #[serde(rename = "again")]
+        will_retry: bool,
     },
     /// Waiting for another run to release the node's lock.
     Waiting {
         node: MemberName,
         /// A phrase about the lock's owner, shown after the node's name.
-        doing: String,
+        #[serde(rename = "doing")]
+        activity: String,
     },
     /// The plan was assigned its number, which ties a review to this exact plan.
     Numbered {
@@ -87,7 +89,8 @@ pub enum Event {
     /// All checks are done and nothing has changed yet. The run is ready for confirmation.
     Ready,
     /// The user confirmed the run. Changes to the nodes start here.
-    Went,
+    #[serde(rename = "went")]
+    Confirmed,
     StepStarted {
         node: MemberName,
         step: Step,
@@ -113,9 +116,11 @@ pub enum Event {
         node: MemberName,
         task: TaskId,
         /// Whether the node is already in the desired state.
-        holds: bool,
+        #[serde(rename = "holds")]
+        passed: bool,
         /// The differences that the probe printed.
-        says: Vec<String>,
+        #[serde(rename = "says")]
+        differences: Vec<String>,
     },
     /// A task's change script started.
     TaskStarted {
@@ -144,7 +149,8 @@ pub enum Event {
         /// 0 to 100.
         percent: u8,
         /// A description of the current activity.
-        doing: String,
+        #[serde(rename = "doing")]
+        activity: String,
         /// Set while a file is sent to the node.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         upload: Option<UploadProgress>,
@@ -169,19 +175,20 @@ pub enum Event {
         node: MemberName,
         step: Step,
         /// A read-only script that runs alongside the tasks' probes.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        look: Option<String>,
+        #[serde(rename = "look", default, skip_serializing_if = "Option::is_none")]
+        script: Option<String>,
     },
     /// A poll of a manual step finished. Events for changed probes precede this one.
     Watched {
         node: MemberName,
         step: Step,
         /// The current problems; `None` if unchanged since the last poll.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        wrong: Option<Vec<Finding>>,
+        #[serde(rename = "wrong", default, skip_serializing_if = "Option::is_none")]
+        mistakes: Option<Vec<Finding>>,
     },
     /// Output in the user's shell matched a known error.
-    Overheard {
+    #[serde(rename = "overheard")]
+    ShellMistake {
         finding: Box<Finding>,
     },
     /// The user asked for help with a task.
@@ -214,8 +221,8 @@ pub enum Event {
     Compared {
         node: MemberName,
         /// One line for each difference from the other nodes.
-        #[serde(default, skip_serializing_if = "Vec::is_empty")]
-        unlike: Vec<String>,
+        #[serde(rename = "unlike", default, skip_serializing_if = "Vec::is_empty")]
+        differences: Vec<String>,
         /// Short descriptions of the checks that found no problem.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         ruled_out: Vec<String>,
@@ -230,7 +237,8 @@ pub enum Event {
         what: Observation,
     },
     /// The presenter changed the view. This is the only event that records screen state.
-    Looked(Looked),
+    #[serde(rename = "looked")]
+    Viewed(PageView),
     /// The presenter set a marker.
     Marked {
         text: String,
@@ -244,7 +252,7 @@ pub enum Event {
         finishes_first: bool,
     },
     Drill {
-        what: Drilled,
+        what: DrillEvent,
     },
     /// A failed node is being retried, which clears its earlier failure.
     Retried {
@@ -255,7 +263,7 @@ pub enum Event {
     },
     /// The requested work finished. The run stays open, so that the user can continue from here.
     Judged {
-        ended: Ended,
+        ended: RunOutcome,
         /// The command that continues a run that did not finish.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         continue_with: Option<String>,
@@ -265,7 +273,7 @@ pub enum Event {
     },
     /// Always the last event, unless the program was killed.
     RunEnded {
-        ended: Ended,
+        ended: RunOutcome,
         /// The command that continues a run that did not finish.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         continue_with: Option<String>,

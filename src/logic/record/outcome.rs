@@ -13,7 +13,8 @@ pub enum TaskOutcome {
     /// The probe failed in a read-only run (`check`).
     Differs {
         /// The differences that the probe printed.
-        says: Vec<String>,
+        #[serde(rename = "says")]
+        differences: Vec<String>,
     },
     /// The change failed, or the probe still fails after it.
     Failed {
@@ -44,11 +45,13 @@ pub enum StepOutcome {
 /// How a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Ended {
+pub enum RunOutcome {
     /// Success. For `up`, a write was read back through another member.
-    Well,
+    #[serde(rename = "well")]
+    Succeeded,
     /// All members agree, but there are warnings.
-    WithFindings,
+    #[serde(rename = "with_findings")]
+    WithWarnings,
     /// Not every node finished.
     Incomplete,
     /// Refused before anything was changed.
@@ -64,7 +67,8 @@ pub enum By {
     #[default]
     Quorate,
     /// The user, in a shell.
-    Person,
+    #[serde(rename = "person")]
+    User,
 }
 
 impl By {

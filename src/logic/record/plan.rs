@@ -68,7 +68,7 @@ fn deserialize_known_steps<'de, D: Deserializer<'de>>(
 
 /// The view that the presenter had open.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Looked {
+pub struct PageView {
     pub node: MemberName,
     pub step: Step,
     /// Whether the view was the step's lesson, rather than the overview of all nodes.

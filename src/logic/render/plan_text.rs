@@ -508,7 +508,7 @@ impl<'a> PlanText<'a> {
             .costs
             .iter()
             .map(|cost| cost.clone().for_cluster(&self.argument).finding())
-            .map(|cost| format!("{} {}\n", cost.says, cost.remedy));
+            .map(|cost| format!("{} {}\n", cost.headline, cost.remedy));
 
         format!(
             "\n{}:\n{}\nRestarts of running members: {restarts}.\n{}",

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::logic::{
     findings::Key,
-    record::{Ended, Intent},
+    record::{Intent, RunOutcome},
     status::{Health, Status},
 };
 
@@ -37,7 +37,7 @@ impl RunView {
     /// member only through a login, while a poll asks as a client does.
     pub fn needs_poll(&self) -> bool {
         if !self.has_intent(Intent::Check)
-            || self.ended != Some(Ended::Incomplete)
+            || self.ended != Some(RunOutcome::Incomplete)
             || self.has_no_cluster()
         {
             return false;
@@ -64,7 +64,7 @@ impl RunView {
     /// The last known state of the cluster, if the verdict no longer describes it.
     pub fn change_since_verdict(&self) -> Option<&Status> {
         let at_verdict = match self.ended? {
-            Ended::Well | Ended::WithFindings => Health::Healthy,
+            RunOutcome::Succeeded | RunOutcome::WithWarnings => Health::Healthy,
             // A run can fail on a healthy cluster, for a reason that no poll sees.
             _ => self.aftermath.first_health?,
         };

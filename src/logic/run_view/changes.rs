@@ -132,7 +132,7 @@ impl Changes {
                 self.update(ms, remaining, finished);
             }
             _ if self.is_empty() => {}
-            Event::Went => self.phase = Phase::Changing,
+            Event::Confirmed => self.phase = Phase::Changing,
             Event::TaskStarted { node, task } => self.start_task(nodes, node, task),
             Event::MemberTransition { node, transition } => {
                 voting::apply_transition(&mut self.voters, node, *transition);

@@ -9,7 +9,7 @@ use super::guidance::Guidance;
 use crate::{
     cluster::MemberName,
     logic::{
-        record::{By, Event, Looked, Observation, TaskOutcome, guidance::Pause},
+        record::{By, Event, Observation, PageView, TaskOutcome, guidance::Pause},
         script::{Step, TaskId, task_name},
     },
 };
@@ -83,7 +83,7 @@ impl Credits {
 
     pub(super) fn apply(&mut self, event: &Event, guidance: &Guidance) {
         match event {
-            Event::StepEnded { node, step, by: By::Person, .. } => {
+            Event::StepEnded { node, step, by: By::User, .. } => {
                 self.credit(node, *step, guidance);
             }
             // Verify ends only after quorate's own check, and the user can quit before that.
@@ -92,10 +92,10 @@ impl Credits {
             {
                 self.credit(node, Step::Verify, guidance);
             }
-            Event::Looked(Looked { node, by_hand, .. }) => {
+            Event::Viewed(PageView { node, by_hand, .. }) => {
                 self.open_shell = by_hand.then(|| node.clone());
             }
-            Event::Probed { node, task, holds: true, .. } if task.step == Step::Verify => {
+            Event::Probed { node, task, passed: true, .. } if task.step == Step::Verify => {
                 // The probe passes on every node, and any of them can answer first.
                 let users_node = self.open_shell.as_ref().unwrap_or(node);
                 self.verified_on.get_or_insert_with(|| users_node.clone());
@@ -132,7 +132,7 @@ mod tests {
     #[test]
     fn verify_belongs_to_the_open_shell_whichever_node_answers_first() {
         let [shell, other]: [MemberName; 2] = ["a", "b"].map(|name| name.parse().unwrap());
-        let view = Looked {
+        let view = PageView {
             node: shell.clone(),
             step: Step::Verify,
             guided: true,
@@ -140,10 +140,10 @@ mod tests {
             leads_chapters: false,
         };
         let task = TaskId::new(Step::Verify, task_name::WRITTEN);
-        let probed = Event::Probed { node: other, task, holds: true, says: Vec::new() };
+        let probed = Event::Probed { node: other, task, passed: true, differences: Vec::new() };
 
         let mut credits = Credits::default();
-        for event in [Event::Looked(view), probed] {
+        for event in [Event::Viewed(view), probed] {
             credits.apply(&event, &Guidance::default());
         }
         assert_eq!(credits.verified_on, Some(shell));

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use crate::{
     cluster::MemberName,
-    logic::record::drill::{Drilled, Pulse},
+    logic::record::drill::{DrillEvent, Pulse},
 };
 
 /// A member's observed state during a drill.
@@ -96,46 +96,48 @@ impl DrillState {
     }
 
     /// Updates the state with an event that occurred at `ms`.
-    pub fn apply(&mut self, ms: u64, event: &Drilled) {
+    pub fn apply(&mut self, ms: u64, event: &DrillEvent) {
         match event {
-            Drilled::Began { prefix, back_s, .. } => {
+            DrillEvent::Began { prefix, back_s, .. } => {
                 *self = Self { prefix: prefix.clone(), back_s: *back_s, ..Self::default() };
             }
-            Drilled::Refused { says } | Drilled::Failed { says } => {
-                self.trouble = Some(says.clone());
+            DrillEvent::Refused { reason: error } | DrillEvent::Failed { error } => {
+                self.trouble = Some(error.clone());
             }
-            Drilled::Stopping { node, led } => self.begin_stop(ms, node, *led),
-            Drilled::Member { node, up, term, .. } => self.update_member(node, |member| {
+            DrillEvent::Stopping { node, led } => self.begin_stop(ms, node, *led),
+            DrillEvent::Member { node, up, term, .. } => self.update_member(node, |member| {
                 member.up = *up;
                 // A member that is down keeps its last known term.
                 if *up {
                     member.term = *term;
                 }
             }),
-            Drilled::Leads { node, term, followers } => {
+            DrillEvent::Leads { node, term, followers } => {
                 self.leads = Some((node.clone(), ms, *term, followers.clone()));
             }
-            Drilled::Pulse(pulse) => self.add_pulse(ms, pulse),
-            Drilled::Gap { ms: took, waited } => {
+            DrillEvent::Pulse(pulse) => self.add_pulse(ms, pulse),
+            DrillEvent::Gap { ms: took, waited } => {
                 // Keep only the longest stall.
                 let longest = self.gap.is_none_or(|(before, ..)| before < *took);
                 if self.stop_ms.is_some() && longest {
                     self.gap = Some((*took, *waited, ms));
                 }
             }
-            Drilled::Starting { node } => self.update_member(node, |member| member.starting = true),
-            Drilled::Back { node, by_timer } => self.update_member(node, |member| {
+            DrillEvent::Starting { node } => {
+                self.update_member(node, |member| member.starting = true)
+            }
+            DrillEvent::Back { node, by_timer } => self.update_member(node, |member| {
                 member.stopped = None;
                 member.starting = false;
                 member.back = Some(*by_timer);
             }),
-            Drilled::CaughtUp { node, .. } => {
+            DrillEvent::CaughtUp { node, .. } => {
                 self.update_member(node, |member| member.caught_up = true);
             }
-            Drilled::Checked { written, lost, .. } => self.checked = Some((*written, *lost)),
-            Drilled::Ended => self.ended = true,
-            Drilled::Stopped { .. } => self.plain = Some(0),
-            Drilled::Unknown => {}
+            DrillEvent::Checked { written, lost, .. } => self.checked = Some((*written, *lost)),
+            DrillEvent::Ended => self.ended = true,
+            DrillEvent::Stopped { .. } => self.plain = Some(0),
+            DrillEvent::Unknown => {}
         }
     }
 
@@ -175,13 +177,13 @@ mod tests {
         let mut drill = DrillState::default();
         let pulse = Pulse { written: 1, read: 1, ..Pulse::default() };
         for (ms, event) in [
-            (0, Drilled::Gap { ms: 900, waited: 9 }),
-            (100, Drilled::Pulse(pulse)),
-            (200, Drilled::Member { node: node.clone(), up: true, leader: None, term: 2 }),
-            (1_000, Drilled::Stopping { node: node.clone(), led: true }),
-            (1_100, Drilled::Member { node: node.clone(), up: false, leader: None, term: 0 }),
-            (2_300, Drilled::Gap { ms: 1_300, waited: 13 }),
-            (2_800, Drilled::Gap { ms: 250, waited: 2 }),
+            (0, DrillEvent::Gap { ms: 900, waited: 9 }),
+            (100, DrillEvent::Pulse(pulse)),
+            (200, DrillEvent::Member { node: node.clone(), up: true, leader: None, term: 2 }),
+            (1_000, DrillEvent::Stopping { node: node.clone(), led: true }),
+            (1_100, DrillEvent::Member { node: node.clone(), up: false, leader: None, term: 0 }),
+            (2_300, DrillEvent::Gap { ms: 1_300, waited: 13 }),
+            (2_800, DrillEvent::Gap { ms: 250, waited: 2 }),
         ] {
             drill.apply(ms, &event);
         }
@@ -190,10 +192,10 @@ mod tests {
         let seen = drill.member(&node).unwrap();
         assert_eq!((seen.term, seen.up, seen.stopped), (2, false, Some((1_000, true))));
 
-        drill.apply(3_000, &Drilled::Back { node: node.clone(), by_timer: true });
+        drill.apply(3_000, &DrillEvent::Back { node: node.clone(), by_timer: true });
         assert_eq!((drill.stopped().count(), drill.total.written), (0, 1));
 
-        drill.apply(4_000, &Drilled::Checked { by: node, written: 9, lost: 0, cleaned: true });
+        drill.apply(4_000, &DrillEvent::Checked { by: node, written: 9, lost: 0, cleaned: true });
         assert_eq!(drill.checked, Some((9, 0)));
     }
 
@@ -205,9 +207,9 @@ mod tests {
             drill.apply(0, &event);
             drill.plain
         };
-        let pulse = Drilled::Pulse(Pulse { plain: 2, ..Pulse::default() });
-        let stopping = Drilled::Stopping { node: node.clone(), led: true };
-        let stopped = Drilled::Stopped { node };
+        let pulse = DrillEvent::Pulse(Pulse { plain: 2, ..Pulse::default() });
+        let stopping = DrillEvent::Stopping { node: node.clone(), led: true };
+        let stopped = DrillEvent::Stopped { node };
 
         let events = [&pulse, &stopping, &pulse, &stopped, &pulse, &pulse, &stopping, &pulse];
         let want = [None, None, None, Some(0), Some(2), Some(4), None, None];
@@ -218,10 +220,10 @@ mod tests {
     fn a_long_drill_keeps_the_stop_and_the_newest_pulses() {
         let node: MemberName = "icc-etcd-1".parse().unwrap();
         let mut drill = DrillState::default();
-        drill.apply(900, &Drilled::Stopping { node, led: true });
-        drill.apply(2_000, &Drilled::Gap { ms: 1_100, waited: 11 });
+        drill.apply(900, &DrillEvent::Stopping { node, led: true });
+        drill.apply(2_000, &DrillEvent::Gap { ms: 1_100, waited: 11 });
         for n in 0..5_000 {
-            drill.apply(n * 100, &Drilled::Pulse(Pulse::default()));
+            drill.apply(n * 100, &DrillEvent::Pulse(Pulse::default()));
         }
 
         let all: Vec<_> = drill.pulses.iter().map(|(ms, _)| *ms).collect();
@@ -231,7 +233,7 @@ mod tests {
 
     #[test]
     fn an_event_of_a_newer_drill_is_read_and_ignored() {
-        let newer: Drilled = serde_json::from_str(r#"{"kind":"danced","node":"x"}"#).unwrap();
-        assert_eq!(newer, Drilled::Unknown);
+        let newer: DrillEvent = serde_json::from_str(r#"{"kind":"danced","node":"x"}"#).unwrap();
+        assert_eq!(newer, DrillEvent::Unknown);
     }
 }

@@ -16,8 +16,8 @@ use crate::{
     logic::{
         findings::{Finding, FindingId, Progress, placeholder, resolve},
         record::{
-            Ended, Event, Intent, Observation, Record, RunStarted, TaskOutcome,
-            change::VoterStatus, drill::Drilled, shell::ShellScreen,
+            Event, Intent, Observation, Record, RunOutcome, RunStarted, TaskOutcome,
+            change::VoterStatus, drill::DrillEvent, shell::ShellScreen,
         },
         script::{Step, TaskId, task_name},
         steps::OperationKind,
@@ -85,14 +85,14 @@ impl RunView {
                 self.installs_release |= tasks.iter().any(|task| task.id.name == task_name::UNPACK);
             }
             Event::Ready => self.end_preflight(),
-            Event::Went => self.phase = RunPhase::Confirmed,
+            Event::Confirmed => self.phase = RunPhase::Confirmed,
             Event::Paused { .. }
                 if self.guidance.paused_change().is_some_and(|change| change.part.is_none()) =>
             {
                 self.changes.restart_clock(ms);
             }
             Event::StopAsked { finishes_first, .. } => {
-                self.stopping = true;
+                self.is_stopping = true;
                 self.is_finishing_first |= finishes_first;
             }
             Event::Found { finding } => self.add_finding(finding),
@@ -106,7 +106,7 @@ impl RunView {
             Event::RunEnded { ended, continue_with, has_proved_data_equal } => {
                 self.has_proved_data_equal |= has_proved_data_equal;
                 self.set_verdict(ms, *ended, continue_with.as_ref());
-                self.over = true;
+                self.is_over = true;
             }
             Event::StatusPolled(status) => {
                 self.is_repair_offered = false;
@@ -147,14 +147,14 @@ impl RunView {
     }
 
     /// An unchanged verdict keeps its original time.
-    fn set_verdict(&mut self, ms: u64, ended: Ended, continue_with: Option<&String>) {
+    fn set_verdict(&mut self, ms: u64, ended: RunOutcome, continue_with: Option<&String>) {
         if self.ended.replace(ended) != Some(ended) {
             self.judged_ms = Some(ms);
         }
         if let Some(command) = continue_with {
             self.continue_with = Some(command.clone());
         }
-        if ended == Ended::Well && self.has_intent(Intent::Up) {
+        if ended == RunOutcome::Succeeded && self.has_intent(Intent::Up) {
             resolve(&mut self.findings, Progress::Applied);
         }
     }
@@ -225,8 +225,8 @@ impl RunView {
             Event::Lost { node, reason, .. } => {
                 self.update_node(node, |n| n.link = Link::Lost(reason.clone()));
             }
-            Event::Waiting { node, doing } => {
-                self.update_node(node, |n| n.progress = Some((0, doing.clone())));
+            Event::Waiting { node, activity } => {
+                self.update_node(node, |n| n.progress = Some((0, activity.clone())));
             }
             Event::StepStarted { node, step } => {
                 self.update_node(node, |n| n.start_step(*step));
@@ -240,15 +240,15 @@ impl RunView {
                 // handover to quorate can come earlier than that.
                 n.watch.take_if(|watch| watch.step == *step && mode.is_none());
             }),
-            Event::Probed { node, task, holds, says } => {
-                self.update_node(node, |n| n.record_probe(task, *holds, says));
+            Event::Probed { node, task, passed, differences } => {
+                self.update_node(node, |n| n.record_probe(task, *passed, differences));
             }
             Event::TaskStarted { node, task } => self.update_task(node, task, |t| t.running = true),
             Event::Output { node, lines, left_out, .. } => {
                 self.update_node(node, |n| n.append_output(lines, *left_out));
             }
-            Event::Progress { node, percent, doing, .. } => {
-                self.update_node(node, |n| n.progress = Some((*percent, doing.clone())));
+            Event::Progress { node, percent, activity, .. } => {
+                self.update_node(node, |n| n.progress = Some((*percent, activity.clone())));
             }
             Event::TaskEnded { node, task, outcome, took_ms } => {
                 self.update_node(node, |n| n.progress = None);
@@ -260,10 +260,12 @@ impl RunView {
                     self.last_tick = Some((ms, *step));
                 }
             }
-            Event::Compared { node, unlike, ruled_out } => self.update_node(node, |n| {
-                n.unlike.clone_from(unlike);
-                n.ruled_out.clone_from(ruled_out);
-            }),
+            Event::Compared { node, differences: unlike, ruled_out } => {
+                self.update_node(node, |n| {
+                    n.differences.clone_from(unlike);
+                    n.ruled_out.clone_from(ruled_out);
+                })
+            }
             Event::Offered { node, remedy } => self.update_node(node, |n| {
                 if !n.remedies.contains(remedy) {
                     n.remedies.push(remedy.clone());
@@ -279,7 +281,7 @@ impl RunView {
                 });
             }
             Event::TaskUndone { node, task, .. } => self.update_task(node, task, |t| {
-                t.holds = false;
+                t.has_passed = false;
                 t.outcome = None;
             }),
             Event::StepUndone { node, step } => self.update_node(node, |n| n.undo_step(*step)),
@@ -290,20 +292,20 @@ impl RunView {
     fn apply_to_lab(&mut self, ms: u64, event: &Event) {
         match event {
             Event::Following => self.is_followed = true,
-            Event::Watching { node, step, look } => self.update_node(node, |n| {
-                let look = look.clone();
+            Event::Watching { node, step, script } => self.update_node(node, |n| {
+                let script = script.clone();
                 n.watch =
-                    Some(WatchState { step: *step, look, looked_ms: None, wrong: Vec::new() });
+                    Some(WatchState { step: *step, script, polled_ms: None, mistakes: Vec::new() });
             }),
-            Event::Watched { node, step, wrong } => self.update_node(node, |n| {
+            Event::Watched { node, step, mistakes } => self.update_node(node, |n| {
                 if let Some(watch) = n.watch.as_mut().filter(|watch| watch.step == *step) {
-                    watch.looked_ms = Some(ms);
-                    if let Some(wrong) = wrong {
-                        watch.wrong.clone_from(wrong);
+                    watch.polled_ms = Some(ms);
+                    if let Some(mistakes) = mistakes {
+                        watch.mistakes.clone_from(mistakes);
                     }
                 }
             }),
-            Event::Overheard { finding } => {
+            Event::ShellMistake { finding } => {
                 if let Some(node) = &finding.node {
                     self.update_node(node, |n| n.add_shell_finding(finding));
                 }
@@ -311,9 +313,9 @@ impl RunView {
             Event::Hinted { node, task, hint } => {
                 self.update_node(node, |n| n.hints.push((task.clone(), *hint)));
             }
-            Event::Looked(looked) => {
+            Event::Viewed(looked) => {
                 self.shell_screen.take_if(|_| !looked.by_hand);
-                self.looked = Some(looked.clone());
+                self.view = Some(looked.clone());
             }
             Event::ShellScreen(ShellScreen { node, rows, purpose, is_full_screen, .. }) => {
                 self.shell_is_full_screen = *is_full_screen;
@@ -335,19 +337,19 @@ impl RunView {
         }
     }
 
-    fn apply_drill_event(&mut self, ms: u64, event: &Drilled) {
+    fn apply_drill_event(&mut self, ms: u64, event: &DrillEvent) {
         match event {
-            Drilled::Began { .. } => {
+            DrillEvent::Began { .. } => {
                 self.drill = Some(DrillState::default());
                 self.drill_began_ms = Some(ms);
             }
-            Drilled::Member { node, up: true, leader, term } => self.update_node(node, |n| {
+            DrillEvent::Member { node, up: true, leader, term } => self.update_node(node, |n| {
                 if let Some(member) = &mut n.member {
                     member.leader = *leader;
                     member.term = Some(*term);
                 }
             }),
-            Drilled::Ended if self.judged_ms.is_some() => self.judged_ms = Some(ms),
+            DrillEvent::Ended if self.judged_ms.is_some() => self.judged_ms = Some(ms),
             _ => {}
         }
         if let Some(drill) = self.drill.as_mut().filter(|drill| !drill.ended) {

@@ -99,7 +99,7 @@ impl Guidance {
                 self.checklists.insert((node.clone(), *step), checklist);
             }
             Event::Paused { pause } => self.set_pause(pause.as_ref()),
-            Event::StepEnded { by: By::Person, .. } => {
+            Event::StepEnded { by: By::User, .. } => {
                 if let Some(change) = self.last_pause.as_ref().and_then(Pause::change) {
                     self.offered.insert(change.serial, true);
                 }

@@ -11,7 +11,7 @@ use crate::{
     cluster::MemberName,
     logic::{
         record::{
-            Ended, Hint, StepOutcome,
+            Hint, RunOutcome, StepOutcome,
             change::{Difference, Subject},
             exercise::ExerciseAction,
         },
@@ -158,7 +158,7 @@ impl LabWork {
         let actions = run.exercise_events.iter().map(|(_, event)| &event.action);
         let in_exercises = actions.filter(|action| matches!(action, ExerciseAction::Helped { .. }));
         self.help_uses += run.help_uses().len() + in_exercises.count();
-        let last_view = run.looked.as_ref().filter(|view| view.by_hand);
+        let last_view = run.view.as_ref().filter(|view| view.by_hand);
         self.last_node = last_view.map(|view| view.node.clone()).or(self.last_node);
         self.has_drilled |= run.drill_began_ms.is_some();
         self.hides_commands = run.by_hand.hides_commands.or(self.hides_commands);
@@ -438,7 +438,7 @@ impl LabWork {
 
 fn is_finished(run: &RunView) -> bool {
     let rows = run.changes.rows();
-    matches!(run.ended, Some(Ended::Well | Ended::WithFindings))
+    matches!(run.ended, Some(RunOutcome::Succeeded | RunOutcome::WithWarnings))
         || (!rows.is_empty() && rows.iter().all(super::changes::ChangeRow::is_finished))
 }
 
@@ -472,7 +472,7 @@ mod tests {
         let start = SETUP.lines().next().unwrap();
         let summary = |next: RunView| LabWork::of([&first, &next]).summary().unwrap();
 
-        let again = [ended(Step::Start, By::Quorate), ended(Step::Verify, By::Person)];
+        let again = [ended(Step::Start, By::Quorate), ended(Step::Verify, By::User)];
         assert_eq!(summary(view(start, again)), "5 of 5 steps on icc-etcd-1, with help two times");
 
         let undone = Event::StepUndone { node: node(), step: Step::Configure };

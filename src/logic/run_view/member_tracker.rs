@@ -12,7 +12,7 @@ use crate::{
         record::{
             Event, Intent, Observation, StepOutcome,
             change::{Voter, VoterStatus},
-            drill::Drilled,
+            drill::DrillEvent,
         },
         run_view::{
             RunView,
@@ -223,9 +223,9 @@ impl MemberTracker {
         self.set(ms, node.as_str(), state);
     }
 
-    fn follow_drill(&mut self, ms: u64, run: &RunView, event: &Drilled) {
+    fn follow_drill(&mut self, ms: u64, run: &RunView, event: &DrillEvent) {
         match event {
-            Drilled::Member { node, up, leader, term } => {
+            DrillEvent::Member { node, up, leader, term } => {
                 let seen = run.drill.as_ref().and_then(|drill| drill.member(node));
                 let state = match (up, leader) {
                     (false, _) if seen.is_some_and(|seen| seen.stopped.is_some()) => {
@@ -240,11 +240,11 @@ impl MemberTracker {
                 self.last_seen_mut(node.as_str()).leader =
                     leader.map(|leader| (leader, Some(*term)));
             }
-            Drilled::Stopped { node } => self.set(ms, node.as_str(), MemberState::Down),
-            Drilled::Starting { node } => self.set(ms, node.as_str(), MemberState::Starting),
-            Drilled::Stopping { .. } | Drilled::Back { .. } => self.is_dirty = true,
+            DrillEvent::Stopped { node } => self.set(ms, node.as_str(), MemberState::Down),
+            DrillEvent::Starting { node } => self.set(ms, node.as_str(), MemberState::Starting),
+            DrillEvent::Stopping { .. } | DrillEvent::Back { .. } => self.is_dirty = true,
             // A drill watches all members until it ends, but reports only changes.
-            Drilled::Ended => self.by_name.values_mut().for_each(|last_seen| last_seen.ms = ms),
+            DrillEvent::Ended => self.by_name.values_mut().for_each(|last_seen| last_seen.ms = ms),
             _ => {}
         }
     }
@@ -447,7 +447,8 @@ impl MemberTracker {
         let fresh = self.by_name.iter().filter(|(_, last_seen)| {
             // A member of a new cluster that is not up yet stays so until the run reports
             // otherwise: the run has locked the nodes, and reports every start.
-            let is_settled = !run.over && !self.has_existed() && last_seen.state != MemberState::Up;
+            let is_settled =
+                !run.is_over && !self.has_existed() && last_seen.state != MemberState::Up;
             is_watched || is_settled || now_ms.is_none_or(|now| now <= last_seen.ms + limit_ms)
         });
         fresh.map(|(name, last_seen)| (name.as_str(), last_seen)).collect()
@@ -630,7 +631,7 @@ fn state_without_answer(member: &MemberStatus, kind: NoAnswerKind, health: Healt
 }
 
 fn is_watched_by_drill(run: &RunView) -> bool {
-    run.drill.as_ref().is_some_and(|drill| !drill.ended) && !run.over
+    run.drill.as_ref().is_some_and(|drill| !drill.ended) && !run.is_over
 }
 
 /// A member that a drill stops does not count as up from the stop request until the drill has seen
@@ -669,7 +670,7 @@ fn assign_roles(members: &mut [Member], fresh: &FreshObservations<'_>) -> Option
 }
 
 pub(super) fn has_local_fault(run: &RunView) -> bool {
-    let mut blockers = run.findings.iter().filter(|finding| finding.severity == Severity::Stop);
+    let mut blockers = run.findings.iter().filter(|finding| finding.severity == Severity::Blocker);
     blockers.any(|finding| has_tag(&finding.id, Tag::Local))
 }
 

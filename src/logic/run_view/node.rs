@@ -38,7 +38,7 @@ pub struct NodeState {
     /// The tasks of all steps started so far, in order.
     pub tasks: Vec<TaskState>,
     /// After a failure, the differences from the other nodes.
-    pub unlike: Vec<String>,
+    pub differences: Vec<String>,
     /// After a failure, the checks that found no problem.
     pub ruled_out: Vec<String>,
     /// The fixes that other nodes can supply.
@@ -64,11 +64,11 @@ pub struct NodeState {
 pub struct WatchState {
     pub step: Step,
     /// A script that runs alongside the tasks' probes.
-    pub look: Option<String>,
+    pub script: Option<String>,
     /// The time of the last poll, since the run began.
-    pub looked_ms: Option<u64>,
+    pub polled_ms: Option<u64>,
     /// The current problems.
-    pub wrong: Vec<Finding>,
+    pub mistakes: Vec<Finding>,
 }
 
 /// The state of a node's SSH connection.
@@ -94,9 +94,9 @@ pub struct TaskState {
     /// Whether the change script is running.
     pub running: bool,
     /// Whether the latest probe passed.
-    pub holds: bool,
+    pub has_passed: bool,
     /// The differences that the probe printed.
-    pub says: Vec<String>,
+    pub differences: Vec<String>,
     /// The outcome and the duration in milliseconds.
     pub outcome: Option<(TaskOutcome, u64)>,
 }
@@ -104,7 +104,7 @@ pub struct TaskState {
 impl TaskState {
     pub(super) fn end(&mut self, outcome: &TaskOutcome, took_ms: u64) {
         self.running = false;
-        self.holds = matches!(outcome, TaskOutcome::Unchanged | TaskOutcome::Changed);
+        self.has_passed = matches!(outcome, TaskOutcome::Unchanged | TaskOutcome::Changed);
 
         // Probing a changed task again must not overwrite its outcome.
         let was_changed = matches!(self.outcome, Some((TaskOutcome::Changed, _)));
@@ -143,8 +143,8 @@ impl NodeState {
             self.tasks.push(TaskState {
                 plan: plan.clone(),
                 running: false,
-                holds: false,
-                says: Vec::new(),
+                has_passed: false,
+                differences: Vec::new(),
                 outcome: earlier.and_then(|task| task.outcome.clone()),
             });
         }
@@ -152,9 +152,9 @@ impl NodeState {
 
     pub(super) fn record_probe(&mut self, id: &TaskId, passed: bool, differences: &[String]) {
         let Some(task) = self.task(id) else { return };
-        let is_newly_done = passed && !task.holds;
-        task.holds = passed;
-        differences.clone_into(&mut task.says);
+        let is_newly_done = passed && !task.has_passed;
+        task.has_passed = passed;
+        differences.clone_into(&mut task.differences);
 
         if is_newly_done {
             self.overheard.clear();
@@ -166,7 +166,7 @@ impl NodeState {
         self.progress = None;
 
         self.by_hand.retain(|manual| *manual != step);
-        if by == By::Person {
+        if by == By::User {
             self.by_hand.push(step);
         }
 
@@ -176,7 +176,7 @@ impl NodeState {
 
     pub(super) fn clear_failures(&mut self) {
         self.ended.retain(|(_, outcome, _)| *outcome != StepOutcome::Failed);
-        self.unlike.clear();
+        self.differences.clear();
         self.ruled_out.clear();
         self.remedies.clear();
         for task in &mut self.tasks {
@@ -201,7 +201,7 @@ impl NodeState {
 
     pub(super) fn new(plan: MemberPlan) -> Self {
         Self {
-            unlike: Vec::new(),
+            differences: Vec::new(),
             ruled_out: Vec::new(),
             remedies: Vec::new(),
             plan,

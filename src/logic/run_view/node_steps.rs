@@ -83,7 +83,7 @@ impl RunView {
 
 /// Whether the probe of this task of Start has passed.
 fn has_passed(node: &NodeState, name: &str) -> bool {
-    let mut passed = node.tasks.iter().filter(|task| task.holds).map(|task| &task.plan.id);
+    let mut passed = node.tasks.iter().filter(|task| task.has_passed).map(|task| &task.plan.id);
     passed.any(|id| id.step == Step::Start && id.name == name)
 }
 
@@ -101,7 +101,7 @@ mod tests {
         let mut view = RunView::default();
         view.apply(&serde_json::from_str(SETUP.lines().next().unwrap()).unwrap());
 
-        view.apply(&Record::new(0, Event::Watching { node: node(), step, look: None }));
+        view.apply(&Record::new(0, Event::Watching { node: node(), step, script: None }));
         view.apply(&Record::new(0, Event::StepStarted { node: node(), step }));
         assert_eq!(view.step_state(&node(), step), StepState::Open);
 

@@ -3,7 +3,7 @@
 use super::RunView;
 use crate::logic::{
     findings::{Finding, FindingId, Key, Tag, has_tag},
-    record::{Ended, Intent},
+    record::{Intent, RunOutcome},
     steps::OperationKind,
 };
 
@@ -67,20 +67,20 @@ impl RunView {
 
     /// Whether the run has only maintained a cluster, so that its members and proofs are no news.
     pub fn is_routine(&self) -> bool {
-        self.was_running && self.ended == Some(Ended::Well) && !self.machines().is_lab()
+        self.was_running && self.ended == Some(RunOutcome::Succeeded) && !self.machines().is_lab()
     }
 
     /// What the user still has to do after a successful run, such as restarting clients.
     pub fn reminders(&self) -> impl Iterator<Item = String> {
         let is_due = |finding: &&Finding| {
-            self.ended == Some(Ended::Well) && has_tag(&finding.id, Tag::Reminder)
+            self.ended == Some(RunOutcome::Succeeded) && has_tag(&finding.id, Tag::Reminder)
         };
-        self.findings.iter().filter(is_due).map(|due| format!("{} {}", due.says, due.remedy))
+        self.findings.iter().filter(is_due).map(|due| format!("{} {}", due.headline, due.remedy))
     }
 
     /// `Restored revision 5817. `, to go before the verdict; empty unless a restore has succeeded.
     pub fn restore_result(&self) -> String {
-        if self.ended != Some(Ended::Well) {
+        if self.ended != Some(RunOutcome::Succeeded) {
             return String::new();
         }
 

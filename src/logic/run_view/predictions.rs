@@ -3,7 +3,7 @@
 use crate::logic::{
     record::{
         Event,
-        drill::Drilled,
+        drill::DrillEvent,
         prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
     },
     script::{Step, task_name},
@@ -54,7 +54,7 @@ impl Predictions {
                 task.step
             }
             Event::StepEnded { step, .. } if *step != Step::Drill => *step,
-            Event::Drill { what: Drilled::Stopping { .. } } => Step::Drill,
+            Event::Drill { what: DrillEvent::Stopping { .. } } => Step::Drill,
             _ => return,
         };
         if let Some(last) = self.0.last_mut().filter(|last| last.question.step == step) {

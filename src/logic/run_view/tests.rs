@@ -43,7 +43,7 @@ fn changes_with_the_same_title_are_told_apart() {
     };
 
     report(&mut view, 0, &[0, 1, 2]);
-    view.apply(&Record::new(1, Event::Went));
+    view.apply(&Record::new(1, Event::Confirmed));
     report(&mut view, 10, &[2, 0, 1]);
     report(&mut view, 15, &[2, 0, 1]);
     report(&mut view, 30, &[1]);
@@ -97,7 +97,7 @@ fn a_mistake_is_logged_with_its_headline_for_the_nodes_own_page() {
     let mistake = crate::logic::findings::scan_terminal(&"n1".parse().unwrap(), &[error]).remove(0);
     let logged = serde_json::to_string(&mistake.finding()).unwrap();
     let finding: Finding = serde_json::from_str(&logged).unwrap();
-    assert!(finding.says.contains(" on n1"), "{logged}");
+    assert!(finding.headline.contains(" on n1"), "{logged}");
     assert_eq!(finding.local_headline(), "apt has no package etcd.");
 }
 

@@ -3,7 +3,7 @@
 use super::{RunView, cluster::ClusterHealth};
 use crate::logic::{
     findings::{Finding, FindingId, Key, Severity},
-    record::{Ended, Intent},
+    record::{Intent, RunOutcome},
     run_view::node::NodeState,
     status::Obstacle,
 };
@@ -79,20 +79,22 @@ pub enum Uncertainty {
 }
 
 impl RunVerdict {
-    pub fn new(run: &RunView, ended: Ended) -> Self {
+    pub fn new(run: &RunView, ended: RunOutcome) -> Self {
         let is_change = run.has_intent(Intent::Up) || run.has_intent(Intent::Reset);
         match ended {
-            Ended::Refused => Self::Refused,
-            Ended::Well | Ended::WithFindings if run.has_intent(Intent::Reset) => Self::Reset,
-            Ended::Well | Ended::WithFindings => Self::Up {
+            RunOutcome::Refused => Self::Refused,
+            RunOutcome::Succeeded | RunOutcome::WithWarnings if run.has_intent(Intent::Reset) => {
+                Self::Reset
+            }
+            RunOutcome::Succeeded | RunOutcome::WithWarnings => Self::Up {
                 proof: if run.has_read_back() { Proof::Write } else { Proof::Answers },
                 all_agree: run.all_agree(),
                 concern: run.concern(ended),
             },
-            Ended::Stopped if is_change => Self::Stopped,
-            Ended::Incomplete if is_change => Self::Unfinished,
-            Ended::Stopped => Self::Failed { failure: run.failure(), has_quorum: false },
-            Ended::Incomplete => {
+            RunOutcome::Stopped if is_change => Self::Stopped,
+            RunOutcome::Incomplete if is_change => Self::Unfinished,
+            RunOutcome::Stopped => Self::Failed { failure: run.failure(), has_quorum: false },
+            RunOutcome::Incomplete => {
                 Self::Failed { failure: run.failure(), has_quorum: run.has_quorum() }
             }
         }
@@ -107,12 +109,12 @@ impl RunView {
 
     /// Whether the run has done what it was asked to do, with or without warnings.
     pub fn succeeded(&self) -> bool {
-        matches!(self.ended, Some(Ended::Well | Ended::WithFindings))
+        matches!(self.ended, Some(RunOutcome::Succeeded | RunOutcome::WithWarnings))
     }
 
     /// The problems that have stopped the run. [`Self::final_state`] is not one of them.
     pub fn blockers(&self) -> impl Iterator<Item = &Finding> {
-        let blockers = self.findings.iter().filter(|finding| finding.severity == Severity::Stop);
+        let blockers = self.findings.iter().filter(|finding| finding.severity == Severity::Blocker);
         blockers.filter(|finding| finding.id != FindingId::Unfinished)
     }
 
@@ -123,7 +125,8 @@ impl RunView {
             return finding.id == FindingId::Unfinished;
         }
         let node = finding.node.as_ref().and_then(|name| self.node(name));
-        let RunVerdict::Failed { failure, .. } = RunVerdict::new(self, Ended::Incomplete) else {
+        let RunVerdict::Failed { failure, .. } = RunVerdict::new(self, RunOutcome::Incomplete)
+        else {
             return false;
         };
         node.is_some_and(NodeState::is_fresh)
@@ -149,8 +152,8 @@ impl RunView {
         self.leader().is_some() && self.nodes.iter().all(agrees)
     }
 
-    fn concern(&self, ended: Ended) -> Option<Concern> {
-        if ended == Ended::WithFindings {
+    fn concern(&self, ended: RunOutcome) -> Option<Concern> {
+        if ended == RunOutcome::WithWarnings {
             let is_degraded = self.cluster(None).health == ClusterHealth::Degraded;
             return Some(if is_degraded { Concern::Degraded } else { Concern::Warnings });
         }
@@ -165,7 +168,7 @@ impl RunView {
     }
 
     fn failure(&self) -> Failure {
-        if self.stopping {
+        if self.is_stopping {
             return Failure::Stopped;
         }
         if self.has_earlier_attempt() {

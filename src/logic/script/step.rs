@@ -85,7 +85,7 @@ impl Step {
 
     /// Whether the user can do the step by hand.
     #[must_use]
-    pub fn has_hands(self) -> bool {
+    pub fn can_be_manual(self) -> bool {
         self.has_tasks() || self == Self::Verify
     }
 

@@ -66,7 +66,8 @@ pub struct TaskPlan {
     /// A one-line description.
     pub title: String,
     /// The probe script. Exit status 0 means that no change is needed.
-    pub holds: String,
+    #[serde(rename = "holds")]
+    pub probe: String,
     /// The script that makes the change.
     pub change: String,
     /// The script that reverts the change.
@@ -77,7 +78,7 @@ pub struct TaskPlan {
 impl TaskPlan {
     /// Frees their memory.
     pub fn drop_scripts(&mut self) {
-        (self.holds, self.change, self.undo) = Default::default();
+        (self.probe, self.change, self.undo) = Default::default();
     }
 }
 
@@ -170,7 +171,7 @@ impl Task {
         TaskPlan {
             id: self.id.clone(),
             title: self.title.clone(),
-            holds: self.probe.text.clone(),
+            probe: self.probe.text.clone(),
             change: self.change.text.clone(),
             undo: self.undo.as_ref().map(|u| u.text.clone()),
         }

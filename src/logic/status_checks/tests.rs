@@ -110,7 +110,7 @@ fn reported(folder: Folder, login: Login, situation: fn(&mut World)) -> Vec<Stri
     let mut world = World::new(Writer::ThisVersion, folder);
     situation(&mut world);
     let findings = world.status(login).findings;
-    findings.iter().map(|found| format!("{}: {}", found.key, found.finding().says)).collect()
+    findings.iter().map(|found| format!("{}: {}", found.key, found.finding().headline)).collect()
 }
 
 #[test]

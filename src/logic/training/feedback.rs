@@ -209,7 +209,7 @@ fn describe_url_difference(mut actual: &str, mut expected: &str) -> String {
 
 /// Whether the user has done the task wrong, and not corrected it yet.
 pub fn is_wrong(task: &TaskState) -> bool {
-    !task.holds && Feedback(&task.says).is_wrong()
+    !task.has_passed && Feedback(&task.differences).is_wrong()
 }
 
 /// Whether the user has done a task of this unfinished step wrong.

@@ -71,7 +71,7 @@ pub fn was_refused(state: &RunView) -> bool {
 
 /// Whether an earlier finding explains why the member did not respond.
 fn is_explained(state: &RunView, name: &MemberName) -> bool {
-    let explains = |f: &Finding| f.severity == Severity::Stop && f.node.as_ref() == Some(name);
+    let explains = |f: &Finding| f.severity == Severity::Blocker && f.node.as_ref() == Some(name);
     state.findings.iter().any(explains)
 }
 

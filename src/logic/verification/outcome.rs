@@ -1,6 +1,6 @@
 //! Decides how a run has ended.
 
-use crate::logic::record::{Ended, Intent, StepOutcome};
+use crate::logic::record::{Intent, RunOutcome, StepOutcome};
 
 /// The facts that decide a run's verdict.
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
@@ -19,19 +19,23 @@ pub struct RunResults {
 }
 
 impl RunResults {
-    pub fn verdict(&self, intent: Intent, is_stopped: bool) -> Ended {
+    pub fn verdict(&self, intent: Intent, is_stopped: bool) -> RunOutcome {
         let is_healthy = self.is_complete && self.members_agree;
         match intent {
-            Intent::Up if is_healthy && self.is_write_verified && !self.differs => Ended::Well,
-            Intent::Reset if self.is_complete => Ended::Well,
-            Intent::Up | Intent::Reset if self.has_stopped_step || is_stopped => Ended::Stopped,
-            Intent::Up | Intent::Reset => Ended::Incomplete,
-            Intent::Check | Intent::Members if self.has_stopped_step => Ended::Stopped,
-            Intent::Check | Intent::Members if !self.is_verified || !is_healthy => {
-                Ended::Incomplete
+            Intent::Up if is_healthy && self.is_write_verified && !self.differs => {
+                RunOutcome::Succeeded
             }
-            Intent::Check if self.differs || self.has_warnings => Ended::WithFindings,
-            Intent::Check | Intent::Members => Ended::Well,
+            Intent::Reset if self.is_complete => RunOutcome::Succeeded,
+            Intent::Up | Intent::Reset if self.has_stopped_step || is_stopped => {
+                RunOutcome::Stopped
+            }
+            Intent::Up | Intent::Reset => RunOutcome::Incomplete,
+            Intent::Check | Intent::Members if self.has_stopped_step => RunOutcome::Stopped,
+            Intent::Check | Intent::Members if !self.is_verified || !is_healthy => {
+                RunOutcome::Incomplete
+            }
+            Intent::Check if self.differs || self.has_warnings => RunOutcome::WithWarnings,
+            Intent::Check | Intent::Members => RunOutcome::Succeeded,
         }
     }
 }

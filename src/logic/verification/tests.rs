@@ -86,7 +86,7 @@ fn one_member_that_differs_is_found() {
         let findings = findings_of(&state);
         let found: Vec<_> = findings.iter().map(Diagnosis::id).collect();
         assert_eq!(&found, ids);
-        assert!(findings.iter().all(|finding| finding.severity() == Severity::Stop));
+        assert!(findings.iter().all(|finding| finding.severity() == Severity::Blocker));
     }
 }
 
@@ -116,7 +116,7 @@ fn a_disk_is_slow_only_if_it_keeps_holding_up_heartbeats() {
 
         let warnings = findings(&state, &measurements);
         assert_eq!(warnings.len(), usize::from(is_slow), "{metrics}");
-        assert!(warnings.iter().all(|slow| slow.finding().says.contains("longer than 128 ms")));
+        assert!(warnings.iter().all(|slow| slow.finding().headline.contains("longer than 128 ms")));
     }
 }
 
@@ -139,7 +139,7 @@ fn a_simultaneous_restart_and_a_missing_hash_are_reported() {
             )
         });
         let found = measured::findings(&state, &measured.collect(), 300);
-        found.into_iter().map(|finding| finding.finding().says).collect::<Vec<_>>()
+        found.into_iter().map(|finding| finding.finding().headline).collect::<Vec<_>>()
     };
     assert_eq!(headlines(1000, 5), [""; 0]);
     assert_eq!(
@@ -178,7 +178,7 @@ fn authentication_is_only_a_warning_but_prevents_drills() {
     assert!(may_drill(&with_users).is_err());
     let found = findings_of(&with_users);
     let found: Vec<_> = found.iter().map(|f| (f.id(), f.severity())).collect();
-    assert_eq!(found, [("etcd-users", Severity::Look)]);
+    assert_eq!(found, [("etcd-users", Severity::Warning)]);
     let without_gateway = state(|_, seen| seen.lacks_gateway = true);
     assert_eq!(findings_of(&without_gateway), []);
     assert!(may_drill(&without_gateway).is_err() && may_drill(&state(|_, _| ())).is_ok());
@@ -203,7 +203,7 @@ fn findings_of(state: &RunView) -> Vec<Diagnosis> {
 /// Returns the headlines when `broken(from, to)` gives the fault of each connection.
 fn path_headlines(broken: impl Fn(usize, usize) -> Option<PathFault>) -> Vec<String> {
     let found = path_findings(state(|_, _| ()), broken);
-    found.into_iter().map(|finding| finding.finding().says).collect()
+    found.into_iter().map(|finding| finding.finding().headline).collect()
 }
 
 /// The events have no usable message, so only the measurements can tell the faults apart.
@@ -287,10 +287,10 @@ fn a_member_that_is_cut_off_is_one_problem() {
     });
     let [finding] = found.as_slice() else { panic!("{found:?}") };
     assert!(
-        finding.finding().says.starts_with(&format!("{} and the other members", alone.name)),
+        finding.finding().headline.starts_with(&format!("{} and the other members", alone.name)),
         "{found:?}"
     );
-    assert_eq!(finding.severity(), Severity::Stop);
+    assert_eq!(finding.severity(), Severity::Blocker);
 }
 
 #[test]

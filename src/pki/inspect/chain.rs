@@ -183,7 +183,7 @@ impl Bundle {
             let time =
                 if left == 0 { "less than a day".to_owned() } else { format!("{left} {days}") };
             let message = format!("expires in {time}, at {end}");
-            CheckResult::problem(Verdict::Look, message, format!("{action} before then."))
+            CheckResult::problem(Verdict::Warning, message, format!("{action} before then."))
                 .about(name)
                 .brief(brief)
         } else {

@@ -78,7 +78,7 @@ impl Bundle {
                 format!("valid for {address}, but not for {name}; etcd needs only the address");
             let remedy =
                 format!("If clients connect by that name, issue it again with DNS:{name}.");
-            return CheckResult::problem(Verdict::Look, message, remedy);
+            return CheckResult::problem(Verdict::Warning, message, remedy);
         }
 
         let remedy = format!("Issue it again with the names DNS:{name} and IP:{address}.");
@@ -110,7 +110,7 @@ impl Bundle {
         let message =
             format!("not valid for {}; etcd itself needs only the address", missing.join(" and "));
         CheckResult::problem(
-            Verdict::Look,
+            Verdict::Warning,
             message,
             "For local clients, and to close the peer port, issue it again with DNS:localhost and IP:127.0.0.1.",
         )

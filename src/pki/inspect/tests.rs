@@ -19,7 +19,7 @@ use crate::{
     cluster::file::tests::lab,
     pki::{
         Authority, Subject,
-        inspect::Verdict::{Look, Ok, Wrong},
+        inspect::Verdict::{Ok, Warning, Wrong},
     },
 };
 
@@ -180,7 +180,7 @@ fn assert_problems(what: &str, rows: &[Requirement], want: &[(Check, Verdict)], 
     let bad: Vec<_> =
         rows.iter().filter(|r| r.verdict != Ok).map(|r| (r.check, r.verdict)).collect();
     assert_eq!(bad, want, "{what}: {rows:#?}");
-    let first = rows.iter().find(|r| r.verdict != Ok).map_or("", |r| r.says.as_str());
+    let first = rows.iter().find(|r| r.verdict != Ok).map_or("", |r| r.message.as_str());
     assert!(first.contains(message), "{what}: {first}");
     assert!(rows.iter().all(|r| (r.verdict == Ok) == r.remedy.is_none()), "{what}");
 }
@@ -247,13 +247,13 @@ fn each_leaf_fault_fails_only_its_own_checks() {
         (
             "no names",
             CertSpec { dns: &[], ips: &[], ..valid_leaf(&ca) },
-            &[(Address, Wrong), (Loopback, Look)],
+            &[(Address, Wrong), (Loopback, Warning)],
             "valid for nothing, not for 141.22.30.35",
         ),
         (
             "other address",
             CertSpec { dns: &["icc-etcd-4.icc.example"], ips: &["10.9.9.9"], ..valid_leaf(&ca) },
-            &[(Address, Wrong), (Loopback, Look)],
+            &[(Address, Wrong), (Loopback, Warning)],
             "valid for icc-etcd-4.icc.example, 10.9.9.9, not for 141.22.30.35",
         ),
         (
@@ -269,13 +269,13 @@ fn each_leaf_fault_fails_only_its_own_checks() {
         (
             "wildcard",
             CertSpec { dns: &["*.example.org", "localhost"], ..valid_leaf(&ca) },
-            &[(Address, Look)],
+            &[(Address, Warning)],
             "not for icc-etcd-4",
         ),
         (
             "no loopback",
             CertSpec { dns: &["icc-etcd-4"], ips: &["141.22.30.35"], ..valid_leaf(&ca) },
-            &[(Loopback, Look)],
+            &[(Loopback, Warning)],
             "localhost and 127.0.0.1",
         ),
         (
@@ -293,7 +293,7 @@ fn each_leaf_fault_fails_only_its_own_checks() {
         (
             "soon",
             CertSpec { days: (-1, 12), ..valid_leaf(&ca) },
-            &[(Dates, Look)],
+            &[(Dates, Warning)],
             "expires in 12 days",
         ),
         (
@@ -339,7 +339,7 @@ fn chain_faults_are_distinguished() {
     let rows = inspect_pem(&same_name_ca.pem(), &direct.pem(), &direct.key());
     assert_problems("same name", &rows, chain, "another CA with the same name");
     let fingerprint = crate::pki::describe::short_fingerprint(&same_name_ca.cert);
-    assert!(rows[0].says.contains(&fingerprint));
+    assert!(rows[0].message.contains(&fingerprint));
 
     let no_ca = CertSpec { ca: Some(false), ..root("No CA") }.build();
     let below = valid_leaf(&no_ca).build();

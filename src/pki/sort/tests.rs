@@ -217,7 +217,7 @@ fn missing_and_ambiguous_certificates_are_handled() {
 
     // A lone certificate is checked for every member, so that its problems are reported.
     let (_, columns) = sort_and_inspect(&[file("w", unrelated.cert_pem)], &[]);
-    let says = &columns[0].cell(Check::Chain).unwrap().says;
+    let says = &columns[0].cell(Check::Chain).unwrap().message;
     assert!(says.contains("signed by Company CA, but there is no CA certificate"), "{says}");
     assert_eq!(failures(&columns).iter().filter(|(_, c)| *c == Check::Key).count(), 5);
 

@@ -42,7 +42,7 @@ impl Rehearsal {
     /// What a real restore would change for the clients, as sentences.
     pub fn warnings(&self) -> Vec<String> {
         let costs = self.logins.differences().into_iter().chain(self.logins.restart(&[], false));
-        costs.map(|cost| cost.finding().says).collect()
+        costs.map(|cost| cost.finding().headline).collect()
     }
 }
 

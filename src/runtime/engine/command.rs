@@ -3,7 +3,7 @@
 use crate::{
     cluster::MemberName,
     logic::{
-        record::{Event, Hint, Looked},
+        record::{Event, Hint, PageView},
         script::{Step, TaskId},
         steps::install::remedy::Remedy,
     },
@@ -71,7 +71,7 @@ pub enum RunCommand {
     /// Set a bookmark in the log.
     Bookmark(String),
     /// Record a change of view, for replay.
-    RecordView(Looked),
+    RecordView(PageView),
     /// Log what the front end did or saw after the verdict: an injected fault, or a poll.
     Record(Vec<Event>),
     Drill(DrillStep),

@@ -48,7 +48,7 @@ use crate::{
     logic::{
         findings::{Diagnosis, FindingId, Findings, Tag},
         plan::{Change, ChangeKind, Reconciler},
-        record::{Ended, Event, Intent, Record, change::PlannedChange, guidance::Pause},
+        record::{Event, Intent, Record, RunOutcome, change::PlannedChange, guidance::Pause},
         run_view::RunView,
         script::Step,
         survey::Facts,
@@ -81,7 +81,7 @@ pub(super) struct Coordinator {
     /// Waits here until the user asks for it, because it is long.
     setup_scripts: Option<Event>,
     /// The result, once everything is done.
-    verdict: Option<Ended>,
+    verdict: Option<RunOutcome>,
     /// The user has left the run.
     leaving: bool,
     /// The nodes have not been unlocked since the run or a drill last needed them.
@@ -161,7 +161,7 @@ impl Coordinator {
         self.emit(Event::RunStarted(Box::new(self.config.start_event(&frame))));
         if self.start_workers(connector, cancel, inbox).is_err() {
             self.emit(Event::RunEnded {
-                ended: Ended::Incomplete,
+                ended: RunOutcome::Incomplete,
                 continue_with: None,
                 has_proved_data_equal: false,
             });
@@ -215,7 +215,7 @@ impl Coordinator {
             monitor.cancel();
         }
 
-        let ended = self.verdict.unwrap_or(Ended::Incomplete);
+        let ended = self.verdict.unwrap_or(RunOutcome::Incomplete);
         let (continue_with, has_proved_data_equal) = self.verdict_details(ended);
         self.emit(Event::RunEnded { ended, continue_with, has_proved_data_equal });
 
@@ -248,7 +248,9 @@ impl Coordinator {
     fn unlock_idle_nodes(&mut self) {
         if self.drill.is_some() {
             self.may_hold_locks = true;
-        } else if self.verdict != Some(Ended::Incomplete) && mem::take(&mut self.may_hold_locks) {
+        } else if self.verdict != Some(RunOutcome::Incomplete)
+            && mem::take(&mut self.may_hold_locks)
+        {
             for (jobs, _) in self.workers.values() {
                 // A worker that has ended holds no lock.
                 let _ = jobs.send(Job::Unlock);
@@ -522,7 +524,7 @@ impl Coordinator {
         }
         self.emit(Event::Ready);
         if self.config.approved {
-            self.emit(Event::Went);
+            self.emit(Event::Confirmed);
         }
     }
 
@@ -572,11 +574,11 @@ impl Coordinator {
         }
     }
 
-    fn evaluate(&mut self) -> Ended {
-        let is_stopped = self.state.stopping && self.stop == StopRequest::Honored;
+    fn evaluate(&mut self) -> RunOutcome {
+        let is_stopped = self.state.is_stopping && self.stop == StopRequest::Honored;
         let (findings, ended) =
             evaluate::after_run(&self.config, &self.run, &self.state, is_stopped);
-        let summary = if ended == Ended::Incomplete { self.summary() } else { None };
+        let summary = if ended == RunOutcome::Incomplete { self.summary() } else { None };
         let findings = self.explain(findings);
         self.report(findings);
         self.emit_all(summary);
@@ -584,8 +586,8 @@ impl Coordinator {
     }
 
     /// The command that continues an unfinished run, or else whether the data is proved equal.
-    fn verdict_details(&self, ended: Ended) -> (Option<String>, bool) {
-        if self.config.is_mutating() && ended != Ended::Well {
+    fn verdict_details(&self, ended: RunOutcome) -> (Option<String>, bool) {
+        if self.config.is_mutating() && ended != RunOutcome::Succeeded {
             (Some(self.advice().command()), false)
         } else {
             (None, proves_data_equal(&self.state, &self.run.measurements))

@@ -15,7 +15,7 @@ use self::context::ClientContext;
 use super::{config::RunConfig, connector::Connector, message::Message};
 use crate::{
     cluster::{EtcdVersion, Member, MemberName},
-    logic::{record::drill::Drilled, training::drill},
+    logic::{record::drill::DrillEvent, training::drill},
     runtime::{
         engine::etcd::identity::TlsIdentity,
         ssh::{Host, HostError},
@@ -58,7 +58,7 @@ impl Clients {
         let (Some(writer), Some(reader), Some(leader_monitor)) = (nth(0), nth(1), nth(2)) else {
             return Err(std::io::Error::other("no other member"));
         };
-        shared.emit(Drilled::Began {
+        shared.emit(DrillEvent::Began {
             writer: writer.name.clone(),
             reader: reader.name.clone(),
             prefix,

@@ -20,7 +20,7 @@ use crate::{
         },
         plan::{ChangeKind, Plan, Reason, Rules, Scope},
         reconcile::{self, Assessment, Inputs, KnownCluster, as_found},
-        record::{Ended, Event, Intent, Observation, StepOutcome, release_note::ReleaseNote},
+        record::{Event, Intent, Observation, RunOutcome, StepOutcome, release_note::ReleaseNote},
         render::plan_text::{Basis, PlanText, review},
         run_view::RunView,
         script::quote,
@@ -436,7 +436,7 @@ pub fn after_run(
     run: &RunProgress,
     state: &RunView,
     is_stopped: bool,
-) -> (Vec<Diagnosis>, Ended) {
+) -> (Vec<Diagnosis>, RunOutcome) {
     let mut found = verification_findings(config, run, state);
     let results = run_results(config, run, state, &found);
     if results.differs && run.reconciles() && results.members_agree && results.is_complete {
@@ -444,15 +444,17 @@ pub fn after_run(
     }
 
     let is_refused_in_preflight =
-        !run.preflight_passed() && config.is_mutating() && !state.stopping;
+        !run.preflight_passed() && config.is_mutating() && !state.is_stopping;
     let ended = if is_refused_in_preflight || run.lost_lock_race() {
-        Ended::Refused
+        RunOutcome::Refused
     } else {
         results.verdict(config.intent, is_stopped)
     };
 
     // During a fault, this advice to restart every member would compete with the remedy.
-    if config.intent == Intent::Check && ended == Ended::Well && !lab::leaves_peer_port_open(config)
+    if config.intent == Intent::Check
+        && ended == RunOutcome::Succeeded
+        && !lab::leaves_peer_port_open(config)
     {
         let has_name = || certificates::disallowed::all_have_peer_name(config);
         found.extend(verify::peer_port::open(config.vault.etcd(), surveyed_facts(run), has_name));

@@ -20,7 +20,7 @@ use super::*;
 use crate::{
     cluster::MemberName,
     logic::{
-        record::{Ended, Event, Intent, StepOutcome, TaskOutcome},
+        record::{Event, Intent, RunOutcome, StepOutcome, TaskOutcome},
         render::plan_text::{Basis, PlanText},
         run_view::{RunPhase, RunView},
         script::Step,
@@ -40,7 +40,7 @@ fn promise_1_only_the_logged_scripts_run() {
 
     run(config, &world, no_faults(), |event, _| {
         if let Event::Planned { tasks, .. } = event {
-            shown.extend(tasks.iter().flat_map(|t| [t.holds.clone(), t.change.clone()]));
+            shown.extend(tasks.iter().flat_map(|t| [t.probe.clone(), t.change.clone()]));
         }
     });
 
@@ -67,7 +67,7 @@ fn promise_3_nothing_is_changed_before_go() {
         }
     });
     assert!(state.phase == RunPhase::Review);
-    assert_eq!((world.applied_changes(), ended), (vec![], Ended::Stopped));
+    assert_eq!((world.applied_changes(), ended), (vec![], RunOutcome::Stopped));
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn each_task_is_applied_once_and_then_probed() {
     let world = Arc::new(FakeCluster::new(&config));
     let (state, ended) = run(config, &world, no_faults(), |_, _| {});
     // Fake hosts run no etcd, so verification fails.
-    assert_eq!(ended, Ended::Incomplete);
+    assert_eq!(ended, RunOutcome::Incomplete);
     for node in &state.nodes {
         let setup_steps = [Step::Certificates, Step::Install, Step::Configure, Step::Start];
         let done = outcomes(node).iter().filter(|(_, o)| *o == StepOutcome::Done).count();
@@ -100,7 +100,7 @@ fn a_failed_node_stops_the_others_at_the_barrier_only() {
 
     let (state, ended) = run(config, &world, behavior, |_, _| {});
 
-    assert_eq!(ended, Ended::Incomplete);
+    assert_eq!(ended, RunOutcome::Incomplete);
     for node in &state.nodes {
         let failed = node.plan.name.as_str() == "icc-etcd-4";
         let last = if failed { Step::Install } else { Step::Configure };
@@ -178,7 +178,7 @@ fn a_node_stopped_in_mid_job_ends_as_stopped() {
     let (state, ended) = run(config, &world, behavior, |_, _| {});
     let node = state.node(&"icc-etcd-5".parse().unwrap()).unwrap();
     assert_eq!(outcomes(node).last().map(|(_, o)| *o), Some(StepOutcome::Stopped));
-    assert_eq!(ended, Ended::Stopped);
+    assert_eq!(ended, RunOutcome::Stopped);
 }
 
 #[test]
@@ -262,7 +262,7 @@ fn a_stop_begins_no_new_change() {
         _ => {}
     });
 
-    assert_eq!(ended, Ended::Stopped);
+    assert_eq!(ended, RunOutcome::Stopped);
     assert!(state.nodes.iter().all(|n| n.outcome(Step::Start).is_none()));
 }
 
@@ -361,7 +361,7 @@ fn an_open_run_accepts_a_retry_after_its_verdict() {
         _ => {}
     });
 
-    assert_eq!((verdicts.len(), retried, ended), (2, 1, Ended::Incomplete));
+    assert_eq!((verdicts.len(), retried, ended), (2, 1, RunOutcome::Incomplete));
     // Every node reached the verify step, which always fails on fake hosts.
     assert!(state.nodes.iter().all(|n| n.outcome(Step::Start) == Some(StepOutcome::Done)));
 }
@@ -380,7 +380,7 @@ fn a_drill_is_refused_on_an_unhealthy_cluster() {
             let step = DrillStep::Stop { node: node.clone(), typed: None };
             commands.send(RunCommand::Drill(step)).unwrap();
         }
-        Event::Drill { what: crate::logic::record::drill::Drilled::Refused { .. } } => {
+        Event::Drill { what: crate::logic::record::drill::DrillEvent::Refused { .. } } => {
             refused += 1;
             commands.send(RunCommand::Leave).unwrap();
         }

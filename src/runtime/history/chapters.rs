@@ -9,7 +9,7 @@ use crate::{
     cluster::MemberName,
     logic::{
         record::{
-            Ended, Event, Intent, Observation, Record, StepOutcome, drill::Drilled,
+            Event, Intent, Observation, Record, RunOutcome, StepOutcome, drill::DrillEvent,
             prediction::PredictionEvent, wizard::WizardPage,
         },
         script::Step,
@@ -139,7 +139,7 @@ impl ChapterBuilder {
     /// dealt with the event.
     fn follow_screen(&mut self, ms: u64, event: &Event) -> bool {
         match event {
-            Event::Looked(view) if view.leads_chapters => {
+            Event::Viewed(view) if view.leads_chapters => {
                 if view.guided {
                     self.lead = Lead::View;
                     self.ticks.clear();
@@ -190,20 +190,20 @@ impl ChapterBuilder {
             }
             Event::StepStarted { step, .. } => self.start_step(ms, *step),
             // In a guided run, the chapter starts with the step's lesson, before any task runs.
-            Event::Looked(looked) if looked.guided => self.start_step(ms, looked.step),
-            Event::Went if self.is_in(&["ready"]) => {
+            Event::Viewed(looked) if looked.guided => self.start_step(ms, looked.step),
+            Event::Confirmed if self.is_in(&["ready"]) => {
                 self.approved_ms = Some(ms);
             }
             Event::Ready => {
                 self.shown_step = None;
                 self.push(ms, "Review", "ready");
             }
-            Event::Drill { what: Drilled::Began { .. } } => {
+            Event::Drill { what: DrillEvent::Began { .. } } => {
                 self.awaits_restart = true;
                 self.push(ms, "Drill", "drill");
             }
             // Members that are restarted together share a chapter.
-            Event::Drill { what: Drilled::Starting { .. } }
+            Event::Drill { what: DrillEvent::Starting { .. } }
                 if std::mem::take(&mut self.awaits_restart) =>
             {
                 self.push(ms, "Drill: the restart", "drill-restart");
@@ -213,7 +213,7 @@ impl ChapterBuilder {
                 if self.seen_findings.len() < MAX_FINDING_CHAPTERS
                     && self.seen_findings.insert(finding.id.clone()) =>
             {
-                self.push(ms, &finding.says, &finding.id);
+                self.push(ms, &finding.headline, &finding.id);
             }
             // An end that follows a drill belongs to the drill's chapter.
             Event::Judged { ended, .. } | Event::RunEnded { ended, .. }
@@ -232,16 +232,16 @@ impl ChapterBuilder {
         self.start_step(ms, first_step);
     }
 
-    fn add_result(&mut self, ms: u64, ended: Ended) {
+    fn add_result(&mut self, ms: u64, ended: RunOutcome) {
         // The plan has run, but none of its steps has begun a chapter.
         if let Some(approved_ms) = self.approved_ms {
             self.push(approved_ms, "Changes", "changes");
         }
 
         let title = match ended {
-            Ended::Well | Ended::WithFindings => "Result",
-            Ended::Incomplete | Ended::Refused => "What went wrong",
-            Ended::Stopped => "Stopped",
+            RunOutcome::Succeeded | RunOutcome::WithWarnings => "Result",
+            RunOutcome::Incomplete | RunOutcome::Refused => "What went wrong",
+            RunOutcome::Stopped => "Stopped",
         };
         self.push(ms, title, "end");
     }
@@ -322,12 +322,12 @@ mod tests {
     use itertools::Itertools;
 
     use super::*;
-    use crate::logic::record::Looked;
+    use crate::logic::record::PageView;
 
     #[test]
     fn a_drill_is_a_chapter_without_a_second_end() {
         let mut chapters = ChapterBuilder::default();
-        let began = Drilled::Began {
+        let began = DrillEvent::Began {
             writer: "n1".parse().unwrap(),
             reader: "n2".parse().unwrap(),
             prefix: "p/".to_owned(),
@@ -338,17 +338,17 @@ mod tests {
             (
                 20,
                 Event::Judged {
-                    ended: Ended::Well,
+                    ended: RunOutcome::Succeeded,
                     continue_with: None,
                     has_proved_data_equal: false,
                 },
             ),
             (30, Event::Drill { what: began }),
-            (40, Event::Drill { what: Drilled::Ended }),
+            (40, Event::Drill { what: DrillEvent::Ended }),
             (
                 50,
                 Event::RunEnded {
-                    ended: Ended::Well,
+                    ended: RunOutcome::Succeeded,
                     continue_with: None,
                     has_proved_data_equal: false,
                 },
@@ -371,11 +371,11 @@ mod tests {
         for (ms, event) in [
             (20, start.event),
             (30, Event::Ready),
-            (40, Event::Went),
+            (40, Event::Confirmed),
             (
                 50,
                 Event::Judged {
-                    ended: Ended::Well,
+                    ended: RunOutcome::Succeeded,
                     continue_with: None,
                     has_proved_data_equal: false,
                 },
@@ -394,14 +394,14 @@ mod tests {
             let mut chapters = ChapterBuilder::default();
             for node in ["n1", "n2"] {
                 for step in [Step::Certificates, Step::Install] {
-                    let view = Looked {
+                    let view = PageView {
                         node: node.parse().unwrap(),
                         step,
                         guided: true,
                         by_hand: true,
                         leads_chapters,
                     };
-                    chapters.apply(0, &Record::new(0, Event::Looked(view)));
+                    chapters.apply(0, &Record::new(0, Event::Viewed(view)));
                 }
             }
             let key =

@@ -120,7 +120,7 @@ fn poster_chapter(poster: &Poster, ms: u64) -> Chapter {
         ms,
         title: poster.title.clone(),
         key: POSTER_KEY.to_owned(),
-        caption: Some(poster.says.clone()).filter(|says| !says.is_empty()),
+        caption: Some(poster.caption.clone()).filter(|says| !says.is_empty()),
         cut_ms: Some(ms + 1),
         hold_ms: STILL_MS,
         is_repeat: false,

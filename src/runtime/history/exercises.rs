@@ -43,7 +43,7 @@ pub enum Ending {
 impl Ending {
     pub fn label(self) -> &'static str {
         match self {
-            Self::Done(By::Person) => "by hand",
+            Self::Done(By::User) => "by hand",
             Self::Done(By::Quorate) => "by quorate",
             Self::GivenUp => "given up",
         }
@@ -106,7 +106,7 @@ impl ExerciseRecord {
             ExerciseAction::Helped { hint, step } => self.hints.push((step, hint)),
             ExerciseAction::StepPassed { step } => self.steps_passed = step.saturating_add(1),
             ExerciseAction::NotPassed => self.failed_attempts += 1,
-            ExerciseAction::DoneByHand => self.end = Some((Ending::Done(By::Person), time)),
+            ExerciseAction::DoneByHand => self.end = Some((Ending::Done(By::User), time)),
             ExerciseAction::GivenUp => self.end = Some((Ending::GivenUp, time)),
             ExerciseAction::SettingUp { .. }
             | ExerciseAction::SetUp
@@ -119,7 +119,7 @@ impl ExerciseRecord {
 pub fn repaired_by(run: &RunView) -> By {
     let steps = [Step::Members, Step::Certificates, Step::Install, Step::Configure, Step::Start];
     let changed = steps.into_iter().any(|step| run.changed(step).next().is_some());
-    if changed && !run.guidance.is_all_by_hand() { By::Quorate } else { By::Person }
+    if changed && !run.guidance.is_all_by_hand() { By::Quorate } else { By::User }
 }
 
 /// Lists the exercises in `runs`, oldest first.

@@ -57,7 +57,8 @@ pub struct Poster {
     #[serde(default)]
     pub title: String,
     #[serde(default)]
-    pub says: String,
+    #[serde(rename = "says")]
+    pub caption: String,
 }
 
 /// The narration for one chapter.
@@ -71,7 +72,8 @@ pub struct ChapterCaption {
     pub title: Option<String>,
     /// The text to show during the chapter.
     #[serde(default)]
-    pub says: String,
+    #[serde(rename = "says")]
+    pub caption: String,
     /// Makes the chapter a part of the one before it.
     #[serde(default)]
     pub skip: bool,
@@ -103,11 +105,11 @@ impl Narration {
         let mut narration: Self = toml::from_str(&sanitize::text(&text))?;
         for entry in &mut narration.chapter {
             entry.title = entry.title.take().map(|title| sanitize::line(title.as_bytes()));
-            entry.says = sanitize::text(&entry.says);
+            entry.caption = sanitize::text(&entry.caption);
         }
         if let Some(poster) = &mut narration.poster {
             poster.title = sanitize::line(poster.title.as_bytes());
-            poster.says = sanitize::text(&poster.says);
+            poster.caption = sanitize::text(&poster.caption);
         }
         Ok(narration)
     }
@@ -115,14 +117,14 @@ impl Narration {
     /// Adds a caption, and a pause on the result, for each chapter that has no entry.
     #[must_use]
     pub fn with_defaults(mut self) -> Self {
-        for (key, says, hold_ms) in DEFAULTS {
+        for (key, caption, hold_ms) in DEFAULTS {
             if self.chapter.iter().all(|entry| entry.at != key) {
                 let at = key.to_owned();
-                let says = says.to_owned();
+                let caption = caption.to_owned();
                 self.chapter.push(ChapterCaption {
                     at,
                     title: None,
-                    says,
+                    caption,
                     skip: false,
                     cut: false,
                     hold_ms,
@@ -136,8 +138,9 @@ impl Narration {
     pub fn set_default_poster(&mut self, logged: &[Chapter]) {
         let is_shown = self.annotate(logged).iter().any(|chapter| chapter.key == "end");
         if self.poster.is_none() && is_shown {
-            let says = "The result first, and then how it came about.".to_owned();
-            self.poster = Some(Poster { at: "end".to_owned(), title: "quorate".to_owned(), says });
+            let caption = "The result first, and then how it came about.".to_owned();
+            self.poster =
+                Some(Poster { at: "end".to_owned(), title: "quorate".to_owned(), caption });
         }
     }
 
@@ -176,7 +179,7 @@ impl Narration {
                 }
                 (Some(entry), _) => narrated.push(Chapter {
                     title: entry.title.clone().unwrap_or_else(|| chapter.title.clone()),
-                    caption: Some(entry.says.clone()).filter(|says| !says.is_empty()),
+                    caption: Some(entry.caption.clone()).filter(|caption| !caption.is_empty()),
                     hold_ms: chapter.hold_ms + entry.hold_ms,
                     is_repeat: chapter.is_repeat && self.has_one_entry_for(&chapter.key),
                     ..chapter.clone()
@@ -194,13 +197,13 @@ pub fn template(chapters: &[Chapter], narration: &Narration) -> String {
                     #   skip = true    makes it a part of the chapter before it\n\
                     #   hold = 3       shows its last frame for 3 more seconds\n"
         .to_owned();
-    if let Some(Poster { at, title, says }) = &narration.poster {
-        let _ = write!(text, "\n[poster]\n{}", caption_keys(at, title, says));
+    if let Some(Poster { at, title, caption }) = &narration.poster {
+        let _ = write!(text, "\n[poster]\n{}", caption_keys(at, title, caption));
     }
 
     for (chapter, entry) in narration.entries(chapters) {
         let title = entry.and_then(|entry| entry.title.as_ref()).unwrap_or(&chapter.title);
-        let keys = caption_keys(&chapter.key, title, entry.map_or("", |entry| &entry.says));
+        let keys = caption_keys(&chapter.key, title, entry.map_or("", |entry| &entry.caption));
         let _ = write!(text, "\n# {}\n[[chapter]]\n{keys}", elapsed(chapter.ms));
 
         let Some(entry) = entry else { continue };
@@ -217,9 +220,9 @@ pub fn template(chapters: &[Chapter], narration: &Narration) -> String {
     text
 }
 
-fn caption_keys(at: &str, title: &str, says: &str) -> String {
-    let [at, title, says] = [at, title, says].map(toml::Value::from);
-    format!("at = {at}\ntitle = {title}\nsays = {says}\n")
+fn caption_keys(at: &str, title: &str, caption: &str) -> String {
+    let [at, title, caption] = [at, title, caption].map(toml::Value::from);
+    format!("at = {at}\ntitle = {title}\nsays = {caption}\n")
 }
 
 #[cfg(test)]

@@ -157,7 +157,7 @@ mod tests {
     use crate::{
         logic::{
             record::{
-                Ended, Event,
+                Event, RunOutcome,
                 wizard::{EtcdAnswers, WizardAnswers, WizardPage},
             },
             run_view::RunView,
@@ -208,7 +208,7 @@ mod tests {
         }
         log.write(&Record::new(200, Event::Ready)).unwrap();
         let end = Event::RunEnded {
-            ended: Ended::Well,
+            ended: RunOutcome::Succeeded,
             continue_with: None,
             has_proved_data_equal: false,
         };

@@ -24,7 +24,7 @@ use crate::{
     base::input_file::{self, FileKind},
     cluster::MemberPlan,
     logic::{
-        record::{Ended, Event, FORMAT, Record, RunStarted},
+        record::{Event, FORMAT, Record, RunOutcome, RunStarted},
         run_view::{RunView, node::NodeState},
     },
 };
@@ -141,7 +141,7 @@ impl RunLogReader {
     }
 
     /// The run's outcome, if the log includes it.
-    pub fn ended(&self) -> Option<Ended> {
+    pub fn ended(&self) -> Option<RunOutcome> {
         self.scan.ended
     }
 

@@ -61,9 +61,9 @@ impl Run {
             _ if *index < FIRST_RECORDS || *index == last => true,
             Event::Planned { .. } => has_help,
             Event::StepStarted { step, .. } => step == Step::Members,
-            Event::StepEnded { by, .. } => by == By::Person,
-            Event::StepUndone { .. } | Event::Looked(_) | Event::Watching { .. } => true,
-            Event::Found { .. } | Event::Overheard { .. } => true,
+            Event::StepEnded { by, .. } => by == By::User,
+            Event::StepUndone { .. } | Event::Viewed(_) | Event::Watching { .. } => true,
+            Event::Found { .. } | Event::ShellMistake { .. } => true,
             Event::Drill { .. } | Event::Judged { .. } => true,
             _ => false,
         };

@@ -49,6 +49,6 @@ pub enum ImportError {
     Io { path: PathBuf, error: io::Error },
 }
 
-fn describe_repair(Finding { says, cause, remedy, .. }: &Finding) -> String {
-    format!("it needs a repair first. {says} {cause}\n{remedy} Then repeat the import.")
+fn describe_repair(Finding { headline, cause, remedy, .. }: &Finding) -> String {
+    format!("it needs a repair first. {headline} {cause}\n{remedy} Then repeat the import.")
 }

@@ -99,7 +99,7 @@ fn run_script(options: &Options, mode: Mode, running: usize) -> Vec<Check> {
     let Ok(lines) = command::run("sh", &[&["-c", SCRIPT, "computer.sh"], &args[..]].concat())
     else {
         let message = "this computer could not be checked";
-        return vec![problem("check", Verdict::Look, message, "the machines may still start")];
+        return vec![problem("check", Verdict::Warning, message, "the machines may still start")];
     };
     lines.lines().filter_map(parse_line).collect()
 }
@@ -134,7 +134,7 @@ fn check_root(mode: Mode, sudo: bool) -> Check {
         (Mode::Root, _) => ok("root", format!("you are root; needed {uses}")),
         (Mode::Rootless, _) => ok("root", "not needed: the machines run in a user namespace"),
         (Mode::Sudo, true) => {
-            problem("root", Verdict::Look, format!("sudo asks once, {uses}"), "sudo will ask")
+            problem("root", Verdict::Warning, format!("sudo asks once, {uses}"), "sudo will ask")
         }
         (Mode::Sudo, false) => {
             let message = "these machines were built with root, and sudo is not installed";
@@ -151,12 +151,12 @@ fn check_packages(mode: Mode, missing: &[tools::Package]) -> Check {
     let names: Vec<_> = missing.iter().map(|p| p.name).collect();
     let (verdict, action) = match mode {
         Mode::Rootless => (Verdict::Wrong, "ask an administrator to run"),
-        Mode::Root | Mode::Sudo => (Verdict::Look, "quorate asks, then runs"),
+        Mode::Root | Mode::Sudo => (Verdict::Warning, "quorate asks, then runs"),
     };
     let remedy = format!("{action}: apt-get install {}", names.join(" "));
     let check =
         problem("packages", verdict, format!("not installed: {}", names.join(", ")), remedy);
-    if verdict == Verdict::Look { Check { to_install: names, ..check } } else { check }
+    if verdict == Verdict::Warning { Check { to_install: names, ..check } } else { check }
 }
 
 /// Lists the commands that need root, each with its purpose, to show before sudo prompts.

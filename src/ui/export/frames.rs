@@ -89,7 +89,7 @@ pub fn render_frames<E>(
 
 /// Whether the user has worked in a shell, and has recorded none of it.
 pub fn lacks_shells(events: &[Record]) -> bool {
-    let opens = |record: &Record| matches!(&record.event, Event::Looked(view) if view.by_hand);
+    let opens = |record: &Record| matches!(&record.event, Event::Viewed(view) if view.by_hand);
     let records = |record: &Record| matches!(record.event, Event::ShellScreen(_));
     events.iter().any(opens) && !events.iter().any(records)
 }

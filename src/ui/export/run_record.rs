@@ -100,10 +100,10 @@ impl<'a> RunRecord<'a> {
                     self.add_plan(node, plan);
                 }
             }
-            Event::Probed { node, task, holds: false, says } => {
+            Event::Probed { node, task, passed: false, differences } => {
                 self.update_record(node, task, |record| {
                     if record.started_ms.is_none() && record.outcome.is_none() {
-                        record.differences.clone_from(says);
+                        record.differences.clone_from(differences);
                     }
                 });
             }
@@ -124,7 +124,7 @@ impl<'a> RunRecord<'a> {
             Event::TaskUndone { node, task, .. } => {
                 self.update_record(node, task, |record| *record = TaskRecord::default());
             }
-            Event::Found { finding } | Event::Overheard { finding }
+            Event::Found { finding } | Event::ShellMistake { finding }
                 if !self.findings.iter().any(|(_, earlier)| earlier.reads_like(finding)) =>
             {
                 self.findings.push((ms, (**finding).clone()));

@@ -12,7 +12,7 @@ use crate::{
     base::units::{elapsed, free_space, precise_duration},
     logic::{
         findings::{Finding, is_fault},
-        record::{Ended, Event, Record, StepOutcome, TaskOutcome},
+        record::{Event, Record, RunOutcome, StepOutcome, TaskOutcome},
         run_view::{changes::ChangeStatus, table::observed},
         script::Step,
     },
@@ -89,9 +89,9 @@ fn render_body(run: &RunRecord<'_>, is_shown: IsShown<'_>) -> String {
     let mut out = String::new();
     if has_result {
         // The outcome of a run that has failed refers to the problems above it.
-        if run.state.ended != Some(Ended::Well) {
+        if run.state.ended != Some(RunOutcome::Succeeded) {
             for finding in &run.state.findings {
-                let _ = writeln!(out, "**Problem:** {}\n", escape_markdown(&finding.says));
+                let _ = writeln!(out, "**Problem:** {}\n", escape_markdown(&finding.headline));
             }
         }
         out.push_str(&render_result(run, &outcome_line(&run.state)));
@@ -159,7 +159,7 @@ pub(super) fn render_findings(findings: &[(u64, Finding)]) -> String {
             out,
             "- **{}{location}:** {}\n  - Cause: {}\n  - {label}: {}",
             elapsed(*ms),
-            escape_markdown(&finding.says),
+            escape_markdown(&finding.headline),
             escape_markdown(&finding.cause),
             escape_markdown(&finding.remedy)
         );
@@ -313,8 +313,8 @@ fn render_output(record: &TaskRecord) -> String {
                 let _ = writeln!(out, "{}", fenced("text", &tail.join("\n")));
             }
         }
-        Some(TaskOutcome::Differs { says }) if !says.is_empty() => {
-            let _ = writeln!(out, "{}", fenced("text", &says.join("\n")));
+        Some(TaskOutcome::Differs { differences }) if !differences.is_empty() => {
+            let _ = writeln!(out, "{}", fenced("text", &differences.join("\n")));
         }
         _ => {}
     }

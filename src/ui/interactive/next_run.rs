@@ -6,7 +6,7 @@ use crate::{
     app,
     logic::{
         findings::KeptSettings,
-        record::{Ended, Intent},
+        record::{Intent, RunOutcome},
         steps::{Consents, Operation, Request},
     },
     ui::{
@@ -85,7 +85,7 @@ impl NextRun {
         &mut self,
         Outcome { exit, ended, request, .. }: Outcome,
     ) -> ControlFlow<NextAction> {
-        let succeeded = matches!(ended, Some(Ended::Well | Ended::WithFindings));
+        let succeeded = matches!(ended, Some(RunOutcome::Succeeded | RunOutcome::WithWarnings));
         let was_reset = self.intent == Intent::Reset;
         self.opens_drill = exit == Exit::CheckForDrill;
         self.is_up = (self.is_up || succeeded) && !was_reset;
@@ -94,7 +94,9 @@ impl NextRun {
         self.is_automatic = exit == Exit::AutomaticCheck;
 
         match exit {
-            Exit::Rerun if was_reset && ended == Some(Ended::Well) => self.set_up_after_reset(),
+            Exit::Rerun if was_reset && ended == Some(RunOutcome::Succeeded) => {
+                self.set_up_after_reset()
+            }
             Exit::Rerun => {}
             Exit::UndoAll => self.reset(Operation::Reset { remove_packages: false }),
             Exit::StartOver => self.reset(Operation::Reset { remove_packages: true }),
@@ -121,8 +123,8 @@ impl NextRun {
         ControlFlow::Continue(())
     }
 
-    fn is_refused_setup(&self, ended: Option<Ended>) -> bool {
-        ended == Some(Ended::Refused) && !self.is_up && !self.is_from_cluster_page
+    fn is_refused_setup(&self, ended: Option<RunOutcome>) -> bool {
+        ended == Some(RunOutcome::Refused) && !self.is_up && !self.is_from_cluster_page
     }
 
     fn reset(&mut self, operation: Operation) {

@@ -87,7 +87,7 @@ fn node_differences(node: &NodeState, step: Step) -> impl Iterator<Item = &str> 
     let tasks = node.tasks.iter().filter(move |t| t.plan.id.step == step);
     tasks
         .flat_map(|task| match &task.outcome {
-            Some((TaskOutcome::Differs { says: message }, _)) => message.as_slice(),
+            Some((TaskOutcome::Differs { differences: message }, _)) => message.as_slice(),
             _ => &[],
         })
         .map(String::as_str)

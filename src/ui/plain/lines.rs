@@ -83,16 +83,16 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
             let root = if root == "root" { String::new() } else { format!(", using {root}") };
             vec![rows.format(node.as_str(), "connect", &format!("logged in as {user}{root}"))]
         }
-        Event::Lost { node, reason, again } => {
-            let suffix = if *again { "; retrying" } else { "; giving up" };
+        Event::Lost { node, reason, will_retry } => {
+            let suffix = if *will_retry { "; retrying" } else { "; giving up" };
             vec![rows.format(
                 node.as_str(),
                 "connect",
                 &paint.warning(&format!("{reason}{suffix}")),
             )]
         }
-        Event::Waiting { node, doing } => {
-            vec![rows.format(node.as_str(), "", &paint.warning(doing))]
+        Event::Waiting { node, activity } => {
+            vec![rows.format(node.as_str(), "", &paint.warning(activity))]
         }
         // Print only the preflight survey, not those that follow each change.
         Event::Seen { what: Observation::Node(seen) }
@@ -148,8 +148,8 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
             format_finding_after(finding, earlier.next(), paint)
         }
         // Omit a comparison that found no differences.
-        Event::Compared { unlike, ruled_out, .. } if !unlike.is_empty() => {
-            format_comparison(unlike, ruled_out)
+        Event::Compared { differences, ruled_out, .. } if !differences.is_empty() => {
+            format_comparison(differences, ruled_out)
         }
         Event::Offered { remedy, .. } => {
             let title = remedy.title();
@@ -188,7 +188,7 @@ fn format_task_outcome(
         TaskOutcome::Failed { error, .. } => vec![paint.red(&format!("{title}: {error}"))],
         TaskOutcome::Stopped => vec![paint.warning(&format!("{title}: stopped"))],
         // Without `-v`, the summary lists each difference once for all nodes.
-        TaskOutcome::Differs { says: differences } if verbose => differences.clone(),
+        TaskOutcome::Differs { differences } if verbose => differences.clone(),
         TaskOutcome::Changed if verbose || step == Step::Members => {
             vec![format!("{title}  {}", units::seconds(took_ms))]
         }
@@ -301,10 +301,10 @@ pub fn format_finding(finding: &Finding, paint: Paint) -> Vec<String> {
 /// Formats a finding, omitting the lines that it shares with an earlier one of the same kind.
 fn format_finding_after(finding: &Finding, earlier: Option<&Finding>, paint: Paint) -> Vec<String> {
     let sign = match finding.severity {
-        Severity::Stop => paint.red("✗"),
-        Severity::Look => paint.warning("!"),
+        Severity::Blocker => paint.red("✗"),
+        Severity::Warning => paint.warning("!"),
     };
-    let mut lines = vec![format!("{sign} {}", finding.says)];
+    let mut lines = vec![format!("{sign} {}", finding.headline)];
     if !finding.cause.is_empty() && earlier.is_none_or(|f| f.cause != finding.cause) {
         lines.push(format!("    cause     {}", finding.cause));
     }
@@ -327,13 +327,13 @@ mod tests {
     #[test]
     fn only_a_fault_has_something_to_fix() {
         for (id, severity, label) in [
-            ("restore-loses-writes", Severity::Look, "advice"),
-            ("restart-clients", Severity::Look, "advice"),
-            ("never-compacted", Severity::Look, "advice"),
-            ("apt-locked", Severity::Look, "advice"),
-            ("database-nearly-full", Severity::Look, "to fix"),
-            ("of-a-newer-version", Severity::Look, "to fix"),
-            ("large-packets-lost", Severity::Stop, "to fix"),
+            ("restore-loses-writes", Severity::Warning, "advice"),
+            ("restart-clients", Severity::Warning, "advice"),
+            ("never-compacted", Severity::Warning, "advice"),
+            ("apt-locked", Severity::Warning, "advice"),
+            ("database-nearly-full", Severity::Warning, "to fix"),
+            ("of-a-newer-version", Severity::Warning, "to fix"),
+            ("large-packets-lost", Severity::Blocker, "to fix"),
         ] {
             let diagnosis = Diagnosis::new(id, None, Vec::new(), Wording::LogLine);
             let finding = Finding {

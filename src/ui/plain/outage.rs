@@ -28,8 +28,8 @@ impl Outage {
     pub(super) fn apply(&mut self, event: &Event) -> Report {
         match event {
             Event::RunStarted(_) => *self = Self::default(),
-            Event::Lost { node, again: true, .. } => return self.on_lost(node),
-            Event::Lost { node, again: false, .. } => {
+            Event::Lost { node, will_retry: true, .. } => return self.on_lost(node),
+            Event::Lost { node, will_retry: false, .. } => {
                 self.logged_in.remove(node);
                 self.lost.remove(node);
             }
@@ -85,7 +85,7 @@ mod tests {
             let event = if word.starts_with('+') {
                 Event::Connected { node, user: text(), root: text(), host: text(), took_ms: 0 }
             } else {
-                Event::Lost { node, reason: text(), again: word.starts_with('-') }
+                Event::Lost { node, reason: text(), will_retry: word.starts_with('-') }
             };
             match outage.apply(&event) {
                 Report::Event => Some(word.to_owned()),

@@ -13,7 +13,7 @@ use crate::{
     cluster::{ClusterName, kubeadm},
     logic::{
         findings::{FindingId, Fix, Tag, has_tag},
-        record::{Ended, Intent, RunStarted, StepOutcome},
+        record::{Intent, RunOutcome, RunStarted, StepOutcome},
         run_view::{
             Repair, RunView,
             verdict::{Concern, Failure, Proof, RunVerdict, Uncertainty},
@@ -122,7 +122,13 @@ fn describe_failure(state: &RunView, name: &ClusterName, failure: Failure) -> St
 }
 
 /// Formats the closing lines of a run's output. `table` is shown if a member has responded.
-pub fn summary(state: &RunView, ended: Ended, table: &str, paint: Paint, verbose: bool) -> String {
+pub fn summary(
+    state: &RunView,
+    ended: RunOutcome,
+    table: &str,
+    paint: Paint,
+    verbose: bool,
+) -> String {
     let mut out = String::new();
     let Some(started) = &state.started else { return out };
     let verdict = RunVerdict::new(state, ended);
@@ -162,7 +168,7 @@ fn describe_result(
         let duration = units::seconds(state.judged_ms.unwrap_or(state.ms));
         result = format!("{prefix}{result} Done in {duration}.");
         if let Some(problem) = state.application_problems().next() {
-            result = format!("{result} {}", problem.says);
+            result = format!("{result} {}", problem.headline);
         }
     }
 
@@ -295,7 +301,7 @@ fn describe_unfinished(
     let mut out = format!("{}\n", unfinished_headline(state, verdict, problems.len(), paint));
 
     if let Some(observed) = state.final_state() {
-        let _ = writeln!(out, "  now       {}", observed.says);
+        let _ = writeln!(out, "  now       {}", observed.headline);
         let rolled_back = problems.iter().filter(|f| has_tag(&f.id, Tag::Rollback));
         let rolled_back =
             rolled_back.filter_map(|f| Some(format!("rolled back: {}", f.node.as_ref()?)));

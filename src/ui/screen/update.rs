@@ -18,7 +18,7 @@ use ratatui::layout::Rect;
 pub use self::replay::{follow::follow_replay, open as open_replay};
 use crate::{
     logic::{
-        record::{Event, Looked},
+        record::{Event, PageView},
         status::{Health, Status},
     },
     runtime::ssh::prompt::Prompt,
@@ -130,7 +130,7 @@ fn perform_own(model: &mut Model, effects: Vec<Effect>) -> Vec<Effect> {
 }
 
 /// The user's view of the run, for the recording.
-fn recorded_view(model: &Model) -> Option<Looked> {
+fn recorded_view(model: &Model) -> Option<PageView> {
     let by_hand = model.page == PageId::ByHand;
     let page = if by_hand { model.pages.lab.by_hand.return_to } else { model.page };
     let guided = match page {
@@ -152,7 +152,7 @@ fn recorded_view(model: &Model) -> Option<Looked> {
     };
     let step = step.or(node.step).or_else(|| model.step())?;
     let leads_chapters = model.run.changes.is_empty();
-    Some(Looked { node: node.plan.name.clone(), step, guided, by_hand, leads_chapters })
+    Some(PageView { node: node.plan.name.clone(), step, guided, by_hand, leads_chapters })
 }
 
 fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
@@ -329,7 +329,9 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
             mouse::toggle(model);
             return Vec::new();
         }
-        Command::Interrupt if model.run.stopping && model.running() => return dialogs::stop(model),
+        Command::Interrupt if model.run.is_stopping && model.running() => {
+            return dialogs::stop(model);
+        }
         _ => {}
     }
     if !model.accepts(command) {

@@ -10,7 +10,7 @@ use std::{
 use quorate::{
     cluster::{Cluster, Identity, Login, Member, TlsPaths},
     logic::{
-        record::{Ended, Intent, StepOutcome, TaskOutcome},
+        record::{Intent, RunOutcome, StepOutcome, TaskOutcome},
         run_view::{node::TaskState, table},
     },
     pki::{Pairs, issue_for},
@@ -88,11 +88,11 @@ fn cluster_files_are_read_in_full() {
 #[test]
 fn run_logs_lose_nothing_and_end_as_they_did() {
     let runs = [
-        ("kubernetes/20261217T203232Z", Intent::Up, Ended::Refused, false),
-        ("kubernetes/20261217T203404Z", Intent::Up, Ended::Stopped, false),
-        ("practice/20261217T201556Z", Intent::Up, Ended::Well, true),
-        ("practice/20261217T203249Z", Intent::Reset, Ended::Well, true),
-        ("practice/20261217T203427Z", Intent::Up, Ended::Stopped, true),
+        ("kubernetes/20261217T203232Z", Intent::Up, RunOutcome::Refused, false),
+        ("kubernetes/20261217T203404Z", Intent::Up, RunOutcome::Stopped, false),
+        ("practice/20261217T201556Z", Intent::Up, RunOutcome::Succeeded, true),
+        ("practice/20261217T203249Z", Intent::Reset, RunOutcome::Succeeded, true),
+        ("practice/20261217T203427Z", Intent::Up, RunOutcome::Stopped, true),
     ];
     assert_eq!(files(&stored("state/runs")).len(), runs.len());
     for (log, intent, ended, went) in runs {
@@ -124,7 +124,7 @@ fn the_run_that_made_a_cluster_is_told_in_full() {
         let steps: Vec<_> = node.ended.iter().map(|(_, outcome, _)| *outcome).collect();
         assert_eq!(steps.len(), 6, "{steps:?}");
         assert!(!steps.contains(&StepOutcome::Failed));
-        assert!(node.tasks.len() >= 15 && node.tasks.iter().all(|task| task.holds));
+        assert!(node.tasks.len() >= 15 && node.tasks.iter().all(|task| task.has_passed));
         let changed = |task: &&TaskState| matches!(task.outcome, Some((TaskOutcome::Changed, _)));
         assert!(node.tasks.iter().filter(changed).count() > 9);
         assert_eq!(node.member.as_ref().unwrap().id, node.plan.id);

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use quorate::{
     cluster::{Cluster, EtcdVersion, etcd::Source},
-    logic::{record::Ended, run_view::table},
+    logic::{record::RunOutcome, run_view::table},
     runtime::history::cluster_lock,
     ui::screen::PageId,
 };
@@ -53,7 +53,7 @@ fn the_lock_names_the_cluster_and_its_members() {
 fn the_log_of_a_repair_loses_nothing_and_ends_with_the_new_member() {
     let log = sample("repair.ndjson");
     let run = folded(&log);
-    assert_eq!((run.ended, run.is_confirmed()), (Some(Ended::Well), true));
+    assert_eq!((run.ended, run.is_confirmed()), (Some(RunOutcome::Succeeded), true));
     let table = table::observed(&run).unwrap();
     for member in MEMBERS {
         let is_its_row = |line: &str| member.iter().all(|cell| line.contains(cell));

@@ -29,7 +29,7 @@ use quorate::{
     cluster::{Cluster, EtcdVersion, etcd::Source},
     logic::{
         record::{
-            By, Ended, Event, Hint, Observation,
+            By, Event, Hint, Observation, RunOutcome,
             change::{Cost, PlannedChange, Subject},
         },
         run_view::table,
@@ -106,7 +106,7 @@ fn each_log_loses_nothing_and_ends_with_the_members() {
         assert_eq!(reader.notes(), Vec::<String>::new(), "{log}");
         assert_eq!(reader.events(0).count(), text(&path).lines().count(), "{log}");
         let run = folded(&path);
-        assert_eq!(run.ended, Some(Ended::Well), "{log}");
+        assert_eq!(run.ended, Some(RunOutcome::Succeeded), "{log}");
         let replay = says(&dir, &["replay", path.to_str().unwrap(), "--plain"]);
         for table in [table::observed(&run).unwrap(), replay] {
             for member in MEMBERS {
@@ -259,7 +259,7 @@ fn the_student_continues_with_one_tutorial_done_and_one_begun() {
     let progress = exercises::so_far(runs::newest_first(&sample(TUTORIALS)));
     let [done, begun] = &progress[..] else { panic!("{progress:?}") };
     assert_eq!((done.id.name.as_str(), done.steps_passed), ("own-key", 4));
-    assert_eq!(done.end.map(|(ending, _)| ending), Some(Ending::Done(By::Person)));
+    assert_eq!(done.end.map(|(ending, _)| ending), Some(Ending::Done(By::User)));
     assert_eq!(done.hints, [(Some(1), Hint::Hint), (Some(2), Hint::Line)]);
     assert_eq!((begun.id.name.as_str(), begun.steps_passed, begun.end), ("certificate", 1, None));
     assert_eq!(begun.hints, [(Some(0), Hint::Line)]);

@@ -22,7 +22,7 @@ use std::{
 
 use quorate::{
     cluster::Cluster,
-    logic::{record::Ended, run_view::table},
+    logic::{record::RunOutcome, run_view::table},
     runtime::history::{cluster_lock, connections, run_log_reader::parse_log},
     ui::export::frames::{Frame, RenderOptions, render_frames, render_still},
 };
@@ -71,7 +71,7 @@ fn assert_replay_shows(log: &str, moments: &[&[&str]]) {
 fn each_log_loses_nothing_and_ends_with_the_members_of_its_time() {
     for (log, ids) in LOGS {
         let run = folded(&sample(log));
-        assert_eq!((run.ended, run.is_confirmed()), (Some(Ended::Well), true), "{log}");
+        assert_eq!((run.ended, run.is_confirmed()), (Some(RunOutcome::Succeeded), true), "{log}");
         let tables = [table::observed(&run).unwrap(), run_on_sample("replay", log, &["--plain"])];
         for table in tables {
             for (name, id) in NAMES.into_iter().zip(ids) {

@@ -15,7 +15,7 @@ use std::{
 
 use quorate::{
     cluster::{Cluster, Digest, MemberName},
-    logic::{record::Ended, training::course::Course},
+    logic::{record::RunOutcome, training::course::Course},
     runtime::history::lab_record::{CourseChoice, LabRecord},
 };
 use serde_json::Value;
@@ -80,7 +80,7 @@ fn each_log_loses_nothing_and_ends_with_the_members() {
     let logs = files(&sample("state/runs"));
     assert_eq!(logs.len(), 2);
     for log in logs {
-        assert_eq!(folded(&log).ended, Some(Ended::Well));
+        assert_eq!(folded(&log).ended, Some(RunOutcome::Succeeded));
         let replay = says(&dir, &["replay", log.to_str().unwrap(), "--plain"]);
         assert_has_line(&replay, &["e14763bf292b78fa", "started", "bob"]);
     }

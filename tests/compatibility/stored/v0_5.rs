@@ -16,7 +16,7 @@ use std::{
 use quorate::{
     logic::{
         machine_list::{Machine, SshTarget},
-        record::Ended,
+        record::RunOutcome,
     },
     runtime::history::{cluster_lock, connections},
     ui::screen::{PageId, wizard::answers::nodes::Row},
@@ -38,7 +38,7 @@ fn sample(name: &str) -> PathBuf {
 fn each_log_loses_nothing_and_ends_with_the_members() {
     let dir = tempfile::tempdir().unwrap();
     for log in ["student/setup.ndjson", "operator/new-ca.ndjson"].map(sample) {
-        assert_eq!(folded(&log).ended, Some(Ended::Well));
+        assert_eq!(folded(&log).ended, Some(RunOutcome::Succeeded));
 
         let replay = says(&dir, &["replay", log.to_str().unwrap(), "--plain"]);
         assert_has_line(&replay, &["e14763bf292b78fa", "started", "icc-etcd-2"]);

@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use quorate::{
-    logic::record::Ended,
+    logic::record::RunOutcome,
     runtime::history::{cluster_lock, connections},
     ui::screen::{PageId, wizard::answers::etcd},
 };
@@ -45,7 +45,7 @@ fn a_draft_of_the_first_page_keeps_its_typo_and_drops_the_unused_rows() {
 #[test]
 fn the_log_of_starting_over_loses_nothing_and_ends_with_the_members() {
     let log = sample("operator/start-over.ndjson");
-    assert_eq!(folded(&log).ended, Some(Ended::Well));
+    assert_eq!(folded(&log).ended, Some(RunOutcome::Succeeded));
 
     let replay = says(&tempfile::tempdir().unwrap(), &["replay", log.to_str().unwrap(), "--plain"]);
     assert_has_line(&replay, &["store.service"]);

@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use quorate::{logic::record::Ended, runtime::history::connections};
+use quorate::{logic::record::RunOutcome, runtime::history::connections};
 
 use super::{
     assert_plans_saved_members, copy_folder, folded, lines, resume_draft, says, screen, text,
@@ -28,7 +28,7 @@ fn a_wizard_draft_keeps_its_lines_and_names() {
 #[test]
 fn a_labs_log_loses_nothing() {
     let log = sample("lab/state/runs/practice/20270103T055411Z.ndjson");
-    assert_eq!(folded(&log).ended, Some(Ended::Well));
+    assert_eq!(folded(&log).ended, Some(RunOutcome::Succeeded));
 }
 
 #[test]

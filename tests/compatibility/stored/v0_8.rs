@@ -9,7 +9,7 @@ use std::{
 };
 
 use quorate::{
-    logic::record::Ended,
+    logic::record::RunOutcome,
     runtime::history::{cluster_lock, connections},
 };
 
@@ -31,7 +31,7 @@ fn a_wizard_draft_keeps_its_lines_and_names() {
 #[test]
 fn a_labs_log_loses_nothing() {
     let log = sample("lab/state/runs/practice/20270105T034024Z.ndjson");
-    assert_eq!(folded(&log).ended, Some(Ended::Well));
+    assert_eq!(folded(&log).ended, Some(RunOutcome::Succeeded));
 }
 
 #[test]

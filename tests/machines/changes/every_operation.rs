@@ -128,7 +128,7 @@ fn assert_ran_as_logged(lab: &Lab, log: &str) {
                     .change
                     .split("…>\n")
                     .map(|part| part.split("<kubernetes-key.pem: ").next());
-                for part in parts.flatten().chain([task.holds.as_str()]) {
+                for part in parts.flatten().chain([task.probe.as_str()]) {
                     let part: String = part.chars().filter(char::is_ascii).collect();
                     assert!(
                         received[node.as_str()].contains(&part),

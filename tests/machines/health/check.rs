@@ -58,13 +58,14 @@ pub(crate) fn check_reports_what_matches_and_what_differs_and_changes_nothing(la
     };
     assert_eq!(of("icc-etcd-2 certificates.ca"), TaskOutcome::Unchanged);
     assert_eq!(of("icc-etcd-3 install.packages"), TaskOutcome::Unchanged);
-    let differs = |says: &str| TaskOutcome::Differs { says: vec![says.to_owned()] };
+    let differs =
+        |differences: &str| TaskOutcome::Differs { differences: vec![differences.to_owned()] };
     assert_eq!(of("icc-etcd-3 certificates.ca"), differs("/etc/etcd/ca.pem does not exist"));
-    let TaskOutcome::Differs { says } = of("icc-etcd-1 configure.settings") else {
+    let TaskOutcome::Differs { differences } = of("icc-etcd-1 configure.settings") else {
         panic!("{tasks:?}");
     };
-    assert!(says.contains(&"is:        ETCD_NAME=icc-etcd-9".to_owned()), "{says:?}");
-    assert!(says.contains(&"should be: ETCD_NAME=icc-etcd-1".to_owned()), "{says:?}");
+    assert!(differences.contains(&"is:        ETCD_NAME=icc-etcd-9".to_owned()), "{differences:?}");
+    assert!(differences.contains(&"should be: ETCD_NAME=icc-etcd-1".to_owned()), "{differences:?}");
     assert!(!events.iter().any(|e| matches!(e, Event::TaskStarted { .. })));
 }
 

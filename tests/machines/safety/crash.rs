@@ -102,7 +102,7 @@ pub(crate) fn a_replacement_continues_whenever_it_is_killed_or_cut_off(lab: &Lab
     lose();
     let mut going = BackgroundRun::up_with_json(lab);
     assert_eq!(going.wait_for_exit(), 0);
-    let went = |event: &Event| matches!(event, Event::Went);
+    let went = |event: &Event| matches!(event, Event::Confirmed);
     let (all, began) = (going.seen.len(), going.seen.iter().position(went).expect("a go"));
     for moment in 0..moments {
         lose();
@@ -164,7 +164,7 @@ pub(crate) fn a_run_reconnects_to_a_machine_that_reboots_during_packages(lab: &L
         _ => false,
     });
     lab.try_run_on(NODE, "reboot -f\n");
-    going.wait_for_event("the loss", |e| matches!(e, Event::Lost { again: true, .. }));
+    going.wait_for_event("the loss", |e| matches!(e, Event::Lost { will_retry: true, .. }));
     assert_eq!(going.wait_for_exit(), 0, "{:#?}", going.recent_events());
     wait_until("the reboot", || lab.run_on(NODE, "cat /proc/sys/kernel/random/boot_id\n") != boot);
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_prints("practice is up");

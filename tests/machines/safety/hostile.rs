@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use quorate::logic::record::{Ended, Event, Observation};
+use quorate::logic::record::{Event, Observation, RunOutcome};
 use rustix::process::{Pid, Signal};
 
 use crate::{
@@ -98,7 +98,9 @@ pub(crate) fn ctrl_c_ends_a_check_of_a_server_that_drips(lab: &Lab) {
         }
         check.signal(signal);
         let stopped = Instant::now();
-        check.wait_for_event(name, |e| matches!(e, Event::RunEnded { ended: Ended::Stopped, .. }));
+        check.wait_for_event(name, |e| {
+            matches!(e, Event::RunEnded { ended: RunOutcome::Stopped, .. })
+        });
         assert_eq!(finish_in_time(&mut check), 130, "{name}");
         let label = format!("exit after `kill -{name}`");
         speed::record_time(&label, stopped.elapsed(), Duration::from_secs(2));

@@ -64,7 +64,7 @@ fn one_goes_on(mut runs: [BackgroundRun; 2]) -> usize {
     let changes = runs.each_ref().map(changed);
     assert!(changes.contains(&0) && changes != [0, 0], "{changes:?} {codes:?}");
     let reasons = second.seen.iter().filter(|event| match event {
-        Event::Found { finding } => finding.severity == Severity::Stop,
+        Event::Found { finding } => finding.severity == Severity::Blocker,
         _ => false,
     });
     let reasons = reasons.count();
@@ -126,7 +126,7 @@ pub(crate) fn a_second_run_names_the_lock_holder_and_read_only_commands_work(lab
     let Event::Found { finding } = told else { unreachable!() };
     let host = fs::read_to_string("/proc/sys/kernel/hostname").expect("a name");
     for words in ["jo has been at work on icc-etcd-", host.trim(), " since ", " UTC"] {
-        assert!(finding.says.contains(words), "{words:?}: {}", finding.says);
+        assert!(finding.headline.contains(words), "{words:?}: {}", finding.headline);
     }
     first.signal(Signal::CONT);
     assert_eq!(first.wait_for_exit(), 0);
@@ -161,7 +161,7 @@ pub(crate) fn the_program_that_a_stopped_run_left_behind_is_named(lab: &Lab) {
 
     let mut second = up_as_colleague(lab, &state, cluster.save());
     second.wait_for_event("the program", |event| {
-        matches!(event, Event::Waiting { doing, .. } if doing.ends_with("its apt-get is still running"))
+        matches!(event, Event::Waiting { activity, .. } if activity.ends_with("its apt-get is still running"))
     });
     lab.run_on(node, "touch /run/go\n");
     assert_eq!(second.wait_for_exit(), 0, "{:?}", second.recent_events());

@@ -46,7 +46,7 @@ pub(crate) fn promise_1_the_exported_script_has_the_same_commands_and_makes_the_
     for event in up.assert_exit(0).events() {
         let Event::Planned { tasks, .. } = event else { continue };
         for task in tasks {
-            for text in [task.holds, task.change] {
+            for text in [task.probe, task.change] {
                 // The key's content has its own way into the script.
                 let parts = text.split("<kubernetes-key.pem: ");
                 let parts =

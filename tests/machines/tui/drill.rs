@@ -4,7 +4,7 @@
 use std::{path::Path, time::Duration};
 
 use quorate::logic::{
-    record::{Event, Record, drill::Drilled},
+    record::{Event, Record, drill::DrillEvent},
     run_view::{RunView, cluster::ClusterHealth},
     training::drill::{RENEWAL_INTERVAL, RESTART_AFTER_SECS},
 };
@@ -57,7 +57,7 @@ fn first_stop(session: &mut Session) {
 }
 
 /// Returns the drill events of the only run log in `state`.
-fn drill_events(state: &Path) -> Vec<(u64, Drilled)> {
+fn drill_events(state: &Path) -> Vec<(u64, DrillEvent)> {
     let drilled =
         parse_log(&read_run_log(state)).into_iter().filter_map(|stamped| match stamped.event {
             Event::Drill { what } => Some((stamped.ms, what)),
@@ -68,9 +68,9 @@ fn drill_events(state: &Path) -> Vec<(u64, Drilled)> {
 
 /// Asserts that no acknowledged write was lost, and returns their number.
 #[track_caller]
-fn assert_no_write_lost(happened: &[(u64, Drilled)]) -> u64 {
+fn assert_no_write_lost(happened: &[(u64, DrillEvent)]) -> u64 {
     let checked = happened.iter().find_map(|(_, what)| match what {
-        Drilled::Checked { written, lost, cleaned, .. } => Some((*written, *lost, *cleaned)),
+        DrillEvent::Checked { written, lost, cleaned, .. } => Some((*written, *lost, *cleaned)),
         _ => None,
     });
     let (written, lost, cleaned) = checked.expect("the writes are read back");
@@ -103,12 +103,12 @@ pub(crate) fn the_leader_dies_the_gap_is_measured_and_no_write_is_lost(lab: &Lab
 
     let happened = drill_events(state.path());
     let stop = happened.iter().find_map(|(ms, what)| match what {
-        Drilled::Stopping { led: true, .. } => Some(*ms),
+        DrillEvent::Stopping { led: true, .. } => Some(*ms),
         _ => None,
     });
     let stop = stop.expect("the leader was stopped");
     let gap = happened.iter().filter_map(|(ms, what)| match what {
-        Drilled::Gap { ms: took, waited } if *ms > stop => Some((*took, *waited)),
+        DrillEvent::Gap { ms: took, waited } if *ms > stop => Some((*took, *waited)),
         _ => None,
     });
     let (took, waited) = gap.max().expect("a gap");
@@ -116,8 +116,8 @@ pub(crate) fn the_leader_dies_the_gap_is_measured_and_no_write_is_lost(lab: &Lab
     assert!(took >= 500, "{took} ms");
     assert!(waited >= took / 100 / 2, "{waited} waited in {took} ms");
     let written = assert_no_write_lost(&happened);
-    let counts = |what: &Drilled| match what {
-        Drilled::Pulse(pulse) => pulse.written,
+    let counts = |what: &DrillEvent| match what {
+        DrillEvent::Pulse(pulse) => pulse.written,
         _ => 0,
     };
     assert!(written >= happened.iter().map(|(_, what)| counts(what)).sum::<u64>());
@@ -155,7 +155,7 @@ pub(crate) fn in_thirty_drills_an_election_is_never_called_a_lost_quorum(lab: &L
     for line in read_run_log(lab.state()).lines() {
         let record: Record = serde_json::from_str(line).expect("a record");
         stops +=
-            usize::from(matches!(record.event, Event::Drill { what: Drilled::Stopping { .. } }));
+            usize::from(matches!(record.event, Event::Drill { what: DrillEvent::Stopping { .. } }));
         view.apply(&record);
         assert_ne!(view.cluster(Some(record.ms)).health, ClusterHealth::NoQuorum, "{line}");
     }
@@ -221,15 +221,16 @@ pub(crate) fn a_third_stop_needs_confirmation_and_then_writes_fail(lab: &Lab) {
     leave_without_loss(&mut session);
 
     let happened = drill_events(state.path());
-    let told = |ask: fn(&Drilled) -> bool| {
+    let told = |ask: fn(&DrillEvent) -> bool| {
         happened.iter().filter(move |(_, what)| ask(what)).map(|(ms, _)| *ms)
     };
-    let third = told(|what| matches!(what, Drilled::Stopped { .. })).max().expect("stopped");
-    let back = |what: &Drilled| matches!(what, Drilled::Starting { .. } | Drilled::Back { .. });
+    let third = told(|what| matches!(what, DrillEvent::Stopped { .. })).max().expect("stopped");
+    let back =
+        |what: &DrillEvent| matches!(what, DrillEvent::Starting { .. } | DrillEvent::Back { .. });
     let back = told(back).find(|ms| *ms > third).expect("brought back");
     let pulses = happened.iter().filter_map(|(ms, what)| match what {
         // Requests in flight when the third member stopped may still be reported.
-        Drilled::Pulse(pulse) if *ms > third + 500 && *ms < back => Some(pulse),
+        DrillEvent::Pulse(pulse) if *ms > third + 500 && *ms < back => Some(pulse),
         _ => None,
     });
     let without = pulses.take_while(|pulse| (pulse.written, pulse.read) == (0, 0));

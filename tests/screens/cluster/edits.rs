@@ -8,7 +8,7 @@ use quorate::{
     cluster::Cluster,
     logic::{
         findings::{Diagnosis, Finding, Fix, Key, Wording, found, values, warning},
-        record::{Ended, Event, Observation, Record, change::PlannedChange},
+        record::{Event, Observation, Record, RunOutcome, change::PlannedChange},
         steps::Operation,
     },
     pki::Validity,
@@ -178,7 +178,7 @@ fn back_from_the_plan_of_a_restore_lists_the_backups_again() {
 #[test]
 fn a_plan_that_has_started_does_not_lead_back_to_its_form() {
     let mut plan = plan_of_setting("max-wals\n7\n", 500);
-    emit(&mut plan, Event::Went);
+    emit(&mut plan, Event::Confirmed);
     assert!(plan.take_origin(Exit::Back).is_none());
 }
 
@@ -190,7 +190,11 @@ pub(crate) fn rejected(flag: &str, value: &str, message: &str) -> Model {
     emit(&mut plan, refusal);
     let verdict = Record::new(
         1,
-        Event::Judged { ended: Ended::Refused, continue_with: None, has_proved_data_equal: false },
+        Event::Judged {
+            ended: RunOutcome::Refused,
+            continue_with: None,
+            has_proved_data_equal: false,
+        },
     );
     let effects = update(&mut plan, Msg::Run(Box::new(verdict)));
 

@@ -58,11 +58,11 @@ pub(crate) fn failure() -> Model {
         },
         Event::Compared {
             node,
-            unlike: unlike.into_iter().map(str::to_owned).collect(),
+            differences: unlike.into_iter().map(str::to_owned).collect(),
             ruled_out: ruled_out.into_iter().map(str::to_owned).collect(),
         },
         Event::Judged {
-            ended: quorate::logic::record::Ended::Incomplete,
+            ended: quorate::logic::record::RunOutcome::Incomplete,
             continue_with: None,
             has_proved_data_equal: false,
         },

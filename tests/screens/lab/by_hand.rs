@@ -5,7 +5,7 @@ use quorate::{
     cluster::MemberName,
     logic::{
         findings::{Diagnosis, Finding, Severity, Wording},
-        record::{By, Ended, Event, Record, StepOutcome, guidance::ManualMode},
+        record::{By, Event, Record, RunOutcome, StepOutcome, guidance::ManualMode},
         run_view::by_hand::CommandsSeen,
         script::{Step, TaskId, TaskPlan},
         training::course::Course,
@@ -27,7 +27,7 @@ fn before(next: Step) -> Model {
     let mut model = play(HEALTHY, &[], 500);
     (model.capabilities.shell, model.page) = (true, PageId::Guided);
     model.pages.run.guided.step = Some(next);
-    receive(&mut model, Event::Went);
+    receive(&mut model, Event::Confirmed);
     for step in Step::BOOTSTRAP.into_iter().skip(1).take_while(|step| *step < next) {
         for node in (1..=5).map(member) {
             let (outcome, by) = (StepOutcome::Done, By::Quorate);
@@ -61,13 +61,13 @@ fn a_step_in_the_persons_own_hands() {
         update(model, Msg::Run(Box::new(Record::new(ms, event))));
     };
     let watch = |model: &mut Model, step, ticks: &[(&str, bool, &str)]| {
-        let look = None;
-        tell(model, Event::Watching { node: node.clone(), step, look });
+        let script = None;
+        tell(model, Event::Watching { node: node.clone(), step, script });
         tell(model, Event::StepStarted { node: node.clone(), step });
         let plan = |(name, ..): &(&str, bool, &str)| TaskPlan {
             id: TaskId::new(step, name),
             title: format!("Install {}", name.replace("packages", "etcd-server, etcd-client")),
-            holds: "dpkg-query -W etcd-server\n".to_owned(),
+            probe: "dpkg-query -W etcd-server\n".to_owned(),
             change: "apt-get install -y etcd-server\n".to_owned(),
             undo: None,
         };
@@ -91,15 +91,18 @@ fn a_step_in_the_persons_own_hands() {
         for (name, holds, says) in ticks {
             let task = TaskId::new(step, name);
             let says = if *holds { Vec::new() } else { vec![(*says).to_owned()] };
-            tell(model, Event::Probed { node: node.clone(), task, holds: *holds, says });
+            tell(
+                model,
+                Event::Probed { node: node.clone(), task, passed: *holds, differences: says },
+            );
         }
-        tell(model, Event::Watched { node: node.clone(), step, wrong: None });
+        tell(model, Event::Watched { node: node.clone(), step, mistakes: None });
     };
     let found = |id: &str, says: &str, evidence: &str| Finding {
         id: id.to_owned(),
         node: Some(node.clone()),
-        severity: Severity::Look,
-        says: says.to_owned(),
+        severity: Severity::Warning,
+        headline: says.to_owned(),
         cause: "Debian 12 split it into etcd-server and etcd-client.".to_owned(),
         evidence: vec![evidence.to_owned()],
         remedy: "Install etcd-server and etcd-client.".to_owned(),
@@ -161,8 +164,8 @@ fn a_step_in_the_persons_own_hands() {
             ("ready", false, "etcd is activating"),
         ],
     );
-    let wrong = Some(vec![found("start-waits", "etcd is starting.", "starts since 14 s")]);
-    tell(&mut model, Event::Watched { node: node.clone(), step: Step::Start, wrong });
+    let mistakes = Some(vec![found("start-waits", "etcd is starting.", "starts since 14 s")]);
+    tell(&mut model, Event::Watched { node: node.clone(), step: Step::Start, mistakes });
     hand_snapshot("by-hand-start", &mut model);
     for width in (0..=130).step_by(5) {
         for height in 0..=45 {
@@ -203,12 +206,12 @@ fn configuring(output: &str, hides_commands: bool) -> Model {
     }
     press(&mut model, KeyCode::Char('s'));
     let task = TaskId::new(step, "settings");
-    let (title, holds, change) = Default::default();
-    let tasks = vec![TaskPlan { id: task.clone(), title, holds, change, undo: None }];
+    let (title, probe, change) = Default::default();
+    let tasks = vec![TaskPlan { id: task.clone(), title, probe, change, undo: None }];
     let commands = [("settings".to_owned(), "mv etcd.default /etc/default/etcd".to_owned())].into();
-    let says: Vec<_> = output.lines().map(str::to_owned).collect();
+    let differences: Vec<_> = output.lines().map(str::to_owned).collect();
     for entry in [
-        Event::Watching { node: node.clone(), step, look: None }.into(),
+        Event::Watching { node: node.clone(), step, script: None }.into(),
         Event::Planned {
             node: node.clone(),
             step,
@@ -217,8 +220,8 @@ fn configuring(output: &str, hides_commands: bool) -> Model {
             mode: Some(ManualMode::Assist),
             settings: None,
         },
-        Event::Probed { node: node.clone(), task, holds: false, says }.into(),
-        Event::Watched { node, step, wrong: None }.into(),
+        Event::Probed { node: node.clone(), task, passed: false, differences }.into(),
+        Event::Watched { node, step, mistakes: None }.into(),
     ] {
         receive(&mut model, entry);
     }
@@ -343,7 +346,11 @@ fn quitting_from_a_step_by_hand_stops_the_run_and_closes_the_screen() {
     receive(&mut model, Event::StopAsked { at_once: false, finishes_first: false });
     let effects = receive(
         &mut model,
-        Event::Judged { ended: Ended::Stopped, continue_with: None, has_proved_data_equal: false },
+        Event::Judged {
+            ended: RunOutcome::Stopped,
+            continue_with: None,
+            has_proved_data_equal: false,
+        },
     );
     assert!(matches!(effects.as_slice(), [Effect::CloseShells, Effect::Exit(Exit::Quit), ..]));
 }
@@ -362,9 +369,9 @@ fn a_course_can_hide_the_commands_and_then_no_other_key_shows_them() {
         ] {
             let mut model = configuring("", false);
             let id = TaskId::new(Step::Install, "release");
-            let (title, holds) = Default::default();
+            let (title, probe) = Default::default();
             let change = "systemctl unmask etcd\n".to_owned();
-            let tasks = vec![TaskPlan { id, title, holds, change, undo: None }];
+            let tasks = vec![TaskPlan { id, title, probe, change, undo: None }];
             let node = model.run.nodes[model.node].plan.name.clone();
             receive(
                 &mut model,

@@ -5,7 +5,7 @@ use crossterm::event::KeyCode;
 use quorate::{
     app::report_file::SavedReport,
     logic::{
-        record::{Ended, Event, Record, drill::Drilled},
+        record::{Event, Record, RunOutcome, drill::DrillEvent},
         script::Step,
     },
     ui::screen::{
@@ -51,7 +51,7 @@ pub(crate) fn drill(ms: u64) -> Model {
     model
 }
 
-fn emit(model: &mut Model, what: Drilled) {
+fn emit(model: &mut Model, what: DrillEvent) {
     let (ms, event) = (model.run.ms + 10, Event::Drill { what });
     update(model, Msg::Run(Box::new(Record::new(ms, event))));
 }
@@ -102,12 +102,12 @@ fn without_a_gap_it_is_told_that_nothing_was_lost() {
     let mut model = drill(12_000);
     let name = model.run.nodes[0].plan.name.clone();
     for what in [
-        Drilled::Stopping { node: name.clone(), led: false },
-        Drilled::Stopped { node: name.clone() },
-        Drilled::Starting { node: name.clone() },
-        Drilled::Back { node: name.clone(), by_timer: false },
-        Drilled::Checked { by: name, written: 53, lost: 0, cleaned: true },
-        Drilled::Ended,
+        DrillEvent::Stopping { node: name.clone(), led: false },
+        DrillEvent::Stopped { node: name.clone() },
+        DrillEvent::Starting { node: name.clone() },
+        DrillEvent::Back { node: name.clone(), by_timer: false },
+        DrillEvent::Checked { by: name, written: 53, lost: 0, cleaned: true },
+        DrillEvent::Ended,
     ] {
         emit(&mut model, what);
     }
@@ -136,7 +136,7 @@ fn what_the_drill_asks_for() {
         // The page stays open until all members are back.
         assert_eq!(model.page, PageId::Drill);
         // So does its result.
-        emit(&mut model, Drilled::Ended);
+        emit(&mut model, DrillEvent::Ended);
         assert_eq!(model.page, PageId::Drill);
         enter(&mut model);
         assert_eq!(model.page, PageId::Cluster);
@@ -185,10 +185,10 @@ fn the_question_about_the_quorum_is_withdrawn_when_a_member_returns() {
     let mut model = third_stop_dialog();
     let stopped = model.run.drill.as_ref().and_then(|drill| drill.stopped().next());
     let node = stopped.expect("a stopped member").node.clone();
-    emit(&mut model, Drilled::Gap { ms: 1, waited: 1 });
+    emit(&mut model, DrillEvent::Gap { ms: 1, waited: 1 });
     assert!(ui_text(&model).contains("lose the quorum?"), "{}", ui_text(&model));
 
-    emit(&mut model, Drilled::Back { node, by_timer: true });
+    emit(&mut model, DrillEvent::Back { node, by_timer: true });
     let screen = ui_text(&model);
     assert!(
         !screen.contains("lose the quorum?") && screen.contains("A member is back"),
@@ -200,9 +200,9 @@ fn the_question_about_the_quorum_is_withdrawn_when_a_member_returns() {
 fn a_stop_that_fails_is_told() {
     let mut model = drill(10_100);
     let says = "icc-etcd-4 could not be stopped: it ended with status 1.".to_owned();
-    emit(&mut model, Drilled::Failed { says: says.clone() });
+    emit(&mut model, DrillEvent::Failed { error: says.clone() });
     let node = "icc-etcd-4".parse().expect("a name");
-    emit(&mut model, Drilled::Starting { node });
+    emit(&mut model, DrillEvent::Starting { node });
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains(&says) && screen.contains("starting"), "{screen}");
     for size in [(130, 45), (60, 16), (59, 15), (80, 24)] {
@@ -210,8 +210,11 @@ fn a_stop_that_fails_is_told() {
         draw(&model, size.0, size.1);
     }
     // The run ends during the drill.
-    let ended =
-        Event::RunEnded { ended: Ended::Well, continue_with: None, has_proved_data_equal: false };
+    let ended = Event::RunEnded {
+        ended: RunOutcome::Succeeded,
+        continue_with: None,
+        has_proved_data_equal: false,
+    };
     update(&mut model, Msg::Run(Box::new(Record::new(20_000, ended))));
     update(&mut model, Msg::EngineExited);
     draw(&model, 80, 24);

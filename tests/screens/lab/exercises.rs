@@ -8,7 +8,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use crossterm::event::KeyCode::{self, Char, Down, Enter, Esc, F};
 use quorate::{
     logic::{
-        record::{Ended, Hint, Record},
+        record::{Hint, Record, RunOutcome},
         training::{course::Course, exercise::Exercise},
     },
     runtime::{
@@ -215,7 +215,7 @@ fn no_fault_shows_its_cause_before_the_answer() {
         first.start(fault);
         let failed = in_use(NO_PACKAGES).replace(r#""intent":"up""#, r#""intent":"check""#);
         let next_day = Lab::resume(&failed, &first.log);
-        let finding = next_day.model.run.findings.last().expect("a finding").says.clone();
+        let finding = next_day.model.run.findings.last().expect("a finding").headline.clone();
         let finding: String = finding.chars().take(30).collect();
         next_day.assert_shows(&[], &[&finding]);
         assert!(!exit_summary::lines(&next_day.model).concat().contains(&finding));
@@ -476,7 +476,7 @@ fn a_poll_that_returns_during_a_replay_reaches_the_live_page() {
 #[test]
 fn a_repair_that_failed_is_not_offered_again() {
     let mut lab = Lab::new(&HEALTHY.replace(r#""ended":"well""#, r#""ended":"incomplete""#));
-    assert_eq!(lab.model.run.ended, Some(Ended::Incomplete));
+    assert_eq!(lab.model.run.ended, Some(RunOutcome::Incomplete));
     lab.poll(&[4]);
     lab.assert_shows(&["icc-etcd-5 is down", "▸ Try again"], &["Repair"]);
 }

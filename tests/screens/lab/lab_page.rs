@@ -110,12 +110,12 @@ fn check(model: &mut Model, number: usize, step: Step, passed: usize) {
     };
     let ids = commands.iter().map(|(name, _)| TaskId::new(step, name));
     let plan = |id| {
-        let (title, holds, change) = Default::default();
-        TaskPlan { id, title, holds, change, undo: None }
+        let (title, probe, change) = Default::default();
+        TaskPlan { id, title, probe, change, undo: None }
     };
     let node = || member(number);
 
-    receive(model, Event::Watching { node: node(), step, look: None });
+    receive(model, Event::Watching { node: node(), step, script: None });
     if model.run.nodes[number - 1].step != Some(step) {
         receive(model, Event::StepStarted { node: node(), step });
     }
@@ -136,10 +136,10 @@ fn check(model: &mut Model, number: usize, step: Step, passed: usize) {
     for (index, task) in ids.enumerate() {
         receive(
             model,
-            Event::Probed { node: node(), task, holds: index < passed, says: Vec::new() },
+            Event::Probed { node: node(), task, passed: index < passed, differences: Vec::new() },
         );
     }
-    receive(model, Event::Watched { node: node(), step, wrong: None });
+    receive(model, Event::Watched { node: node(), step, mistakes: None });
 }
 
 /// The student finishes the first `count` steps on a node.
@@ -148,7 +148,7 @@ fn finish(model: &mut Model, number: usize, count: usize) {
         let (step, outcome) = (steps[0], StepOutcome::Done);
         receive(
             model,
-            Event::StepEnded { node: member(number), step, outcome, took_ms: 1, by: By::Person },
+            Event::StepEnded { node: member(number), step, outcome, took_ms: 1, by: By::User },
         );
         check(model, number, steps[1], 0);
     }
@@ -163,7 +163,7 @@ pub(crate) fn at_lesson() -> Model {
     (model.mode, model.page, model.capabilities.shell) = (RunMode::Live, PageId::Guided, true);
     model.run.course = Some(Course::handout().syllabus.clone());
     model.pages.run.guided.step = Some(Step::Certificates);
-    receive(&mut model, Event::Went);
+    receive(&mut model, Event::Confirmed);
     receive(&mut model, Event::Following);
     (1..=5).for_each(|number| check(&mut model, number, Step::Certificates, 0));
     model
@@ -339,8 +339,8 @@ fn the_grid_marks_a_mistake_and_another_node_names_it() {
     assert_shows(&model, "Decide which", true);
 
     let task = TaskId::new(Step::Configure, "settings");
-    let says = ["the token is wrong", "[mistake]"].map(str::to_owned).to_vec();
-    receive(&mut model, Event::Probed { node: member(2), task, holds: false, says });
+    let differences = ["the token is wrong", "[mistake]"].map(str::to_owned).to_vec();
+    receive(&mut model, Event::Probed { node: member(2), task, passed: false, differences });
     assert_shows(&model, "2 ✓✓✗·", true);
     assert_shows(&model, "Decide which", false);
     assert_shows(&model, "icc-etcd-2. Ctrl-Y 2 opens it.", true);
@@ -453,7 +453,7 @@ fn the_shell_of_verify_has_the_whole_width() {
         let (step, outcome) = (Step::Start, StepOutcome::Done);
         receive(
             &mut model,
-            Event::StepEnded { node: member(number), step, outcome, took_ms: 1, by: By::Person },
+            Event::StepEnded { node: member(number), step, outcome, took_ms: 1, by: By::User },
         );
     }
     assert_eq!(model.pages.lab.by_hand.shell.terminal.screen().size().1, 116);

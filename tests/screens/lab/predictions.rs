@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crossterm::event::KeyCode;
 use quorate::{
     logic::{
-        record::{Event, Record, drill::Drilled},
+        record::{Event, Record, drill::DrillEvent},
         script::Step,
     },
     ui::{
@@ -63,7 +63,7 @@ impl Lab {
         for effect in update(&mut self.model, message) {
             let entries = match effect {
                 Effect::Send(RunCommand::Record(entries)) => entries,
-                Effect::Send(RunCommand::RecordView(view)) => vec![Event::Looked(view).into()],
+                Effect::Send(RunCommand::RecordView(view)) => vec![Event::Viewed(view).into()],
                 Effect::Job(Job::Lab(LabJob::Observe { script, .. })) => {
                     self.scripts.push(script.text);
                     continue;
@@ -215,7 +215,7 @@ fn drill_until(question: &str) -> Lab {
             break;
         }
         lab.press('1');
-        lab.play_until(|event| matches!(event, Event::Drill { what: Drilled::Stopping { .. } }));
+        lab.play_until(|event| matches!(event, Event::Drill { what: DrillEvent::Stopping { .. } }));
     }
     lab
 }

@@ -47,7 +47,7 @@ fn log_of(mode: RunMode, keys: &[KeyCode]) -> Vec<Record> {
                     log.extend(entries.into_iter().map(|entry| Record::new(600, entry)));
                 }
                 Effect::Send(RunCommand::RecordView(view)) => {
-                    log.push(Record::new(600, quorate::logic::record::Event::Looked(view)));
+                    log.push(Record::new(600, quorate::logic::record::Event::Viewed(view)));
                 }
                 _ => {}
             }

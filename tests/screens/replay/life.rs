@@ -64,7 +64,7 @@ impl LiveRun {
     fn send(&mut self, message: Msg, ms: u64) {
         for effect in update(&mut self.model, message) {
             let event = match effect {
-                Effect::Send(RunCommand::RecordView(looked)) => Event::Looked(looked),
+                Effect::Send(RunCommand::RecordView(looked)) => Event::Viewed(looked),
                 Effect::Send(RunCommand::RecordHint { node, task, hint }) => {
                     Event::Hinted { node, task, hint }
                 }

@@ -4,7 +4,7 @@ use crossterm::event::KeyCode;
 use proptest::prelude::*;
 use quorate::{
     logic::{
-        record::{Event, Looked, Record},
+        record::{Event, PageView, Record},
         run_view::RunView,
         script::Step,
     },
@@ -53,8 +53,8 @@ fn what_was_looked_at_by_hand_can_be_looked_at_again() {
     assert_eq!(model.overlay, None, "nothing is done by hand on this page");
     let node = "icc-etcd-1".parse().expect("a name");
     let looked =
-        Looked { node, step: Step::Install, guided: true, by_hand: true, leads_chapters: false };
-    model.run.apply(&Record::new(2819, Event::Looked(looked)));
+        PageView { node, step: Step::Install, guided: true, by_hand: true, leads_chapters: false };
+    model.run.apply(&Record::new(2819, Event::Viewed(looked)));
     follow_replay(&mut model);
     key(&mut model, v);
     assert_eq!(model.overlay, Some(Overlay::Checks));

@@ -7,7 +7,7 @@ use quorate::{
     logic::{
         findings::{FindingId, Fix, Key, found, values},
         record::{
-            Ended, Event, Observation, Record,
+            Event, Observation, Record, RunOutcome,
             change::{Difference, PlannedChange, Subject},
         },
         steps::{Consents, Operation, OperationKind, Request},
@@ -89,10 +89,14 @@ fn an_empty_plan_has_nothing_to_do_and_never_suggests_a_reset() {
     let review = large_text(&model);
     assert!(review.contains("Nothing to do") && !review.contains("reset"), "{review}");
     assert!(enter(&mut model).iter().any(|effect| matches!(effect, Effect::Send(RunCommand::Go))));
-    emit(&mut model, Event::Went);
+    emit(&mut model, Event::Confirmed);
     emit(
         &mut model,
-        Event::Judged { ended: Ended::Stopped, continue_with: None, has_proved_data_equal: false },
+        Event::Judged {
+            ended: RunOutcome::Stopped,
+            continue_with: None,
+            has_proved_data_equal: false,
+        },
     );
     let stopped = large_text(&model);
     assert!(stopped.contains("You stopped") && !stopped.contains("Undo"), "{stopped}");
@@ -178,7 +182,7 @@ fn a_stopped_operation_is_continued_by_its_own_command() {
         emit(
             &mut model,
             Event::Judged {
-                ended: Ended::Stopped,
+                ended: RunOutcome::Stopped,
                 continue_with: None,
                 has_proved_data_equal: false,
             },
@@ -199,7 +203,11 @@ fn going_on_without_a_machine_is_offered_but_never_first() {
     emit(&mut model, refusal.with_fix(Fix::RecoverWithout { gone: gone.clone() }));
     emit(
         &mut model,
-        Event::Judged { ended: Ended::Refused, continue_with: None, has_proved_data_equal: false },
+        Event::Judged {
+            ended: RunOutcome::Refused,
+            continue_with: None,
+            has_proved_data_equal: false,
+        },
     );
     assert!(ui_text(&model).contains("  Continue without icc-etcd-3"), "{}", ui_text(&model));
     key(&mut model, KeyCode::Down);

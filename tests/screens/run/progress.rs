@@ -62,7 +62,7 @@ fn each_change_shows_its_number_its_node_and_the_voters_that_are_up() {
 fn a_serving_cluster_is_never_shown_without_its_quorum() {
     for log in [REPAIR, OLD_REPAIR] {
         let events = parse_once(log);
-        let went = events.iter().position(|record| record.event == Event::Went).expect("go");
+        let went = events.iter().position(|record| record.event == Event::Confirmed).expect("go");
         let mut times: Vec<_> = events[went..].iter().map(|record| record.ms).collect();
         times.dedup_by_key(|ms| *ms / 500);
         let models = times.into_iter().map(|ms| replayed(log, ms));

@@ -76,7 +76,7 @@ fn review(log: &str, mut numbered: Event) -> Model {
     model.capabilities.save = true;
     let mut numbered = Some(numbered);
     for record in crate::records(log).skip(1) {
-        if record.event == Event::Went {
+        if record.event == Event::Confirmed {
             break;
         }
         let (ms, ready) = (record.ms, record.event == Event::Ready);

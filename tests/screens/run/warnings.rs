@@ -20,7 +20,7 @@ fn pages(count: usize) -> [Model; 2] {
         model.mode = RunMode::Live;
         let slow_disk = Diagnosis::new("slow-disk", None, Vec::new(), Wording::LogLine).finding();
         let finding = |n| Finding {
-            says: warning(n),
+            headline: warning(n),
             cause: String::new(),
             remedy: "Use an SSD.".to_owned(),
             ..slow_disk.clone()

@@ -35,7 +35,7 @@ fn with_new_and_deleted_folders() -> Model {
     let mut model = welcome();
     for (index, folder, verdict, summary) in [
         (0, Folder::New, None, "not checked from this folder yet"),
-        (2, Folder::Deleted, Some(Verdict::Look), "its cluster file is missing"),
+        (2, Folder::Deleted, Some(Verdict::Warning), "its cluster file is missing"),
     ] {
         let known = &mut model.pages.wizard.welcome.known[index];
         let (summary, time_label) = (summary.to_owned(), String::new());
@@ -114,7 +114,7 @@ fn without_linux_welcome_names_a_virtual_machine_and_starts_no_practice() {
 fn nothing_is_built_before_the_question() {
     let check = |what: &str, verdict| Check {
         to_install: Vec::from_iter(
-            (what == "packages" && verdict == Verdict::Look).then_some("mmdebstrap"),
+            (what == "packages" && verdict == Verdict::Warning).then_some("mmdebstrap"),
         ),
         label: what.to_owned(),
         verdict,

@@ -93,7 +93,7 @@ fn run(world: &mut World, operator: &mut Operator, all: &[Connection], finishes:
     }
     for known in open {
         let names_it = |cost: &Diagnosis| {
-            cost.finding().says == format!("This plan locks out {}.", known.client)
+            cost.finding().headline == format!("This plan locks out {}.", known.client)
         };
         if !can_connect(world, operator, &known.way_in) && !costs.iter().any(names_it) {
             world.fail("31: a run has closed a way in that its plan did not name");

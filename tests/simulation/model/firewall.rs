@@ -139,7 +139,7 @@ pub(crate) fn read_plan(world: &mut World, cluster: &Cluster, view: &View, plan:
     if !world.firewalls.hosts.is_empty() {
         let costs = costs(cluster, &view.assessment, plan).into_iter();
         let mut warnings = costs.filter(|cost| cost.id() == FindingId::FirewallShutsOut);
-        world.firewalls.warning = warnings.next().map_or_default(|cost| cost.finding().says);
+        world.firewalls.warning = warnings.next().map_or_default(|cost| cost.finding().headline);
     }
 }
 

@@ -7,7 +7,7 @@ use crate::{
     app::{Error, FailedTo, Result, launch::configure, run::Run},
     logic::{
         findings::Finding,
-        record::Ended,
+        record::RunOutcome,
         run_view::RunView,
         script::Step,
         steps::Request,
@@ -22,7 +22,7 @@ pub(super) enum RunError {
     #[error(transparent)]
     NotStarted(#[from] Error),
     /// The run's last finding.
-    #[error("{}", .0.says)]
+    #[error("{}", .0.headline)]
     Found(Box<Finding>),
     #[error("the run did not finish")]
     Unfinished,
@@ -78,7 +78,7 @@ impl Trial {
         }
 
         match (run.finish()?.ended, view.findings.last()) {
-            (Ended::Well | Ended::WithFindings, _) => Ok(()),
+            (RunOutcome::Succeeded | RunOutcome::WithWarnings, _) => Ok(()),
             (_, Some(finding)) => Err(RunError::Found(Box::new(finding.clone()))),
             (_, None) => Err(RunError::Unfinished),
         }

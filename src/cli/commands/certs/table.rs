@@ -16,14 +16,14 @@ pub(super) fn print_checks(
     for row in rows {
         let sign = match row.verdict {
             Verdict::Ok => paint.green("✓"),
-            Verdict::Look => paint.warning("!"),
+            Verdict::Warning => paint.warning("!"),
             Verdict::Wrong => paint.red("✗"),
         };
         writeln!(out, "  {sign} {:30} {}", row.check.title(), row.brief)?;
         if row.verdict != Verdict::Ok {
             let remedy = row.remedy.iter().map(|text| format!("\n      {text}"));
             let remedy = remedy.collect::<String>();
-            writeln!(out, "      {}{remedy}", row.says)?;
+            writeln!(out, "      {}{remedy}", row.message)?;
         }
     }
     Ok(())

@@ -96,7 +96,7 @@ fn backups(backups: &BackupStatus, now_unix: i64) -> BackupsJson<'_> {
     BackupsJson {
         last_good: backups.last_good(),
         age_s: backups.last_good().map(|backup| now_unix.saturating_sub(backup.taken_unix)),
-        warnings: backups.warnings.iter().map(|warning| warning.finding().says).collect(),
+        warnings: backups.warnings.iter().map(|warning| warning.finding().headline).collect(),
         not_asked: backups.unreachable.iter().map(|(node, _)| node).collect(),
     }
 }

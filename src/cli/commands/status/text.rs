@@ -40,7 +40,7 @@ pub(super) fn details(report: &StatusReport, paint: Paint) -> String {
         report.problems().any(|problem| problem.has_remedy_of(Key::OLDER_FOLDER));
     for finding in report.findings() {
         let line = match finding.id() == FindingId::OlderFolder {
-            true if advises_newer_folder => format!("Note: {}", finding.finding().says),
+            true if advises_newer_folder => format!("Note: {}", finding.finding().headline),
             true => format!("Note: {}", finding.with_remedy()),
             false => format!("{} {}", paint.warning("!"), finding.with_remedy()),
         };

@@ -74,7 +74,7 @@ impl<'a> Case<'a> {
 
         let mut paths = paths.into_iter();
         let Some(mut merged) = paths.next() else { return Vec::new() };
-        merged.evidence.extend(paths.map(|path| path.finding().says));
+        merged.evidence.extend(paths.map(|path| path.finding().headline));
         if let Some(suspect) = suspect {
             merged = self.lead_with_difference(&suspect.name, merged);
         }

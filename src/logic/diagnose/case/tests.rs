@@ -124,8 +124,8 @@ impl Scene {
     fn finding(&self) -> String {
         let found = self.explain();
         let [finding] = found.as_slice() else { panic!("{found:#?}") };
-        let Finding { says, cause, evidence, remedy, .. } = finding.finding();
-        format!("{says}\n{cause}\n{}\n{remedy}", evidence.join("\n"))
+        let Finding { headline, cause, evidence, remedy, .. } = finding.finding();
+        format!("{headline}\n{cause}\n{}\n{remedy}", evidence.join("\n"))
     }
 }
 

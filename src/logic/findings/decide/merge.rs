@@ -70,7 +70,7 @@ mod tests {
             [failed("n1", "full"), failed("n2", "denied"), failed("n3", "full")],
             Occasion::Status,
         );
-        let headlines: Vec<_> = merged.iter().map(|found| found.finding().says).collect();
+        let headlines: Vec<_> = merged.iter().map(|found| found.finding().headline).collect();
         assert_eq!(
             headlines,
             [

@@ -37,9 +37,9 @@ impl Preflight {
 
     pub(super) fn severity(self, finding: &Detected, all: &[Detected]) -> Severity {
         if self.refuses_nothing(finding) {
-            Severity::Look
+            Severity::Warning
         } else if self.needs_replace_first(finding, all) {
-            Severity::Stop
+            Severity::Blocker
         } else {
             finding.severity
         }
@@ -144,7 +144,7 @@ fn cover_by_start_over(all: &mut Vec<Detected>) {
     let Some(Detected { diagnosis, .. }) = all.iter_mut().find(|one| is_attempt(one)) else {
         return;
     };
-    diagnosis.evidence.extend(covered.iter().map(|one| one.finding().says));
+    diagnosis.evidence.extend(covered.iter().map(|one| one.finding().headline));
     if let Some(Fix::StartOver { nodes, .. }) = diagnosis.named_fixes.first_mut() {
         let added = covered.iter().filter_map(|one| one.node.clone());
         *nodes = Vec::from_iter(nodes.drain(..).chain(added).collect::<BTreeSet<_>>());

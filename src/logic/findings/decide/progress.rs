@@ -20,11 +20,11 @@ pub fn resolve(reported: &mut Vec<Finding>, progress: Progress<'_>) {
     reported.retain(|finding| match progress {
         // The plan makes the node join.
         Progress::Planned => {
-            finding.id != FindingId::NotAMember || finding.severity == Severity::Stop
+            finding.id != FindingId::NotAMember || finding.severity == Severity::Blocker
         }
         Progress::Retried(node) => {
             let concerns_node = finding.node.as_ref().is_none_or(|name| name == node);
-            !(concerns_node && finding.severity == Severity::Stop)
+            !(concerns_node && finding.severity == Severity::Blocker)
         }
         Progress::Applied => !has_tag(&finding.id, Tag::ResolvedByUp),
     });

@@ -15,7 +15,7 @@ pub(super) fn supersedes(own: &Detected, of_status: &Detected) -> bool {
         return is_same_node || own.node.is_none() || of_status.node.is_none();
     }
     if own.is(Key::REPAIR_FIRST) {
-        return of_status.original_severity == Severity::Stop;
+        return of_status.original_severity == Severity::Blocker;
     }
 
     let refuses_up = own.is(Key::OLDER_FILE) || own.is(Key::KEY_NOT_HERE);

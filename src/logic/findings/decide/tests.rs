@@ -31,7 +31,7 @@ fn parse(word: &str) -> Detected {
         "backups" => Source::Backups,
         _ => panic!("{source}"),
     };
-    let severity = if word.starts_with('!') { Severity::Stop } else { Severity::Look };
+    let severity = if word.starts_with('!') { Severity::Blocker } else { Severity::Warning };
     let word = word.trim_start_matches('!');
     let (key, node) = word.split_once('@').map_or((word, None), |(k, n)| (k, Some(name(n))));
 
@@ -321,7 +321,7 @@ fn any_findings(most: usize) -> impl Strategy<Value = Vec<Detected>> {
     );
     let one = parts.prop_map(|(source, mark, key, node)| {
         let mut one = parse(&format!("{source}:{mark}{key}@{node}"));
-        if !one.finding().says.contains(node) && one.fixes().is_empty() {
+        if !one.finding().headline.contains(node) && one.fixes().is_empty() {
             one.diagnosis.node = None;
         }
         one

@@ -61,17 +61,17 @@ impl<'a> Cause<'a> {
 
     /// `replaceable` is the member's ID, if the others have a quorum, and so all the data.
     pub(super) fn repair(&self, replaceable: Option<MemberId>) -> Diagnosis {
-        let Finding { says, cause, .. } = self.diagnosis.finding();
+        let Finding { headline, cause, .. } = self.diagnosis.finding();
         // A backtick would seem to begin a command.
-        let [says, reason] =
-            [says.trim_end_matches('.'), &cause].map(|text| text.replace('`', "'"));
+        let [headline, reason] =
+            [headline.trim_end_matches('.'), &cause].map(|text| text.replace('`', "'"));
         let nodes = self.node;
 
         match self.work(replaceable) {
             Work::Run { purpose, commands } => {
                 let values = values!(
                     nodes = nodes,
-                    fault = says,
+                    fault = headline,
                     reason = reason,
                     subject = purpose,
                     command = commands
@@ -82,7 +82,7 @@ impl<'a> Cause<'a> {
                 let start = commands::start(self.service);
                 let values = values!(
                     nodes = nodes,
-                    fault = says,
+                    fault = headline,
                     reason = reason,
                     subject = purpose,
                     commands = command,

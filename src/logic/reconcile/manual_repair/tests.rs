@@ -189,7 +189,7 @@ fn a_failed_member_has_the_cause_that_a_managed_one_would_get() {
         assert_eq!(cause.diagnosis.short(), managed.unwrap().message);
 
         let advice = cause.repair(Some(MemberId(3))).finding();
-        assert_eq!(advice.says, cause.diagnosis.finding().says.replace('`', "'"));
+        assert_eq!(advice.headline, cause.diagnosis.finding().headline.replace('`', "'"));
         assert!(advice.remedy.contains(command), "{id}: {}", advice.remedy);
         // Without a quorum, this may be the only copy of the data.
         assert!(!cause.repair(None).finding().remedy.contains("mv "), "{id}");

@@ -73,15 +73,15 @@ fn with_offers(finding: Diagnosis, attempt: &EarlierAttempt) -> Diagnosis {
             finding.with_variant(variant, values!(cluster = keep.cluster, flags = keep.flags()))
         }
         (Err(Hindrance::Fault(fault)), _) if !is_unused => {
-            let Finding { says, cause, remedy, .. } = fault.finding();
-            let values = values!(fault = format!("{says} {cause}"), steps = remedy);
+            let Finding { headline, cause, remedy, .. } = fault.finding();
+            let values = values!(fault = format!("{headline} {cause}"), steps = remedy);
             let mut finding = finding.with_variant(Variant::EARLIER_ATTEMPT_REPAIR, values);
             finding.repair = Some(Box::new(Diagnosis::clone(fault)));
             finding
         }
         (Err(Hindrance::OtherCertificates { command, expiry }), _) if !is_unused => match expiry {
             Some(expiry) => {
-                let values = values!(fault = expiry.finding().says, command = command);
+                let values = values!(fault = expiry.finding().headline, command = command);
                 finding.with_variant(Variant::EARLIER_ATTEMPT_EXPIRED, values)
             }
             None => {

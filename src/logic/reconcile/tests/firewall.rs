@@ -126,8 +126,8 @@ fn only_a_file_with_a_firewall_table_locks_a_client_out() {
     let lines = lines(&mut world);
     assert!(lines[0].ends_with(": changes ufw; opens 2379 to 10.0.6.7"), "{lines:?}");
     assert!(lines[1].ends_with(": changes ufw; closes 2379 to 10.0.5.0/24"), "{lines:?}");
-    let Finding { says, remedy, .. } = cost(&mut world).unwrap();
-    assert_eq!(says, "The firewalls stop admitting 10.0.5.0/24 on port 2379.");
+    let Finding { headline, remedy, .. } = cost(&mut world).unwrap();
+    assert_eq!(headline, "The firewalls stop admitting 10.0.5.0/24 on port 2379.");
     assert!(remedy.contains(r#"`clients = ["10.0.5.0/24", "10.0.6.7"]`"#), "{remedy}");
     name_clients(&mut world, &["10.0.0.0/16"]);
     assert_eq!(cost(&mut world), None, "the new subnet has the old one");
@@ -175,7 +175,7 @@ fn an_old_address_stays_admitted_until_it_is_gone_and_new_connections_work() {
     let first = world.cluster.members[0].address.ip();
     world.node(2).peer_ports.insert(first, PortState::Timeout);
     assert_eq!(world.changes(), []);
-    assert!(advice(&world).says.contains("connections of icc-etcd-2 could not be verified"));
+    assert!(advice(&world).headline.contains("connections of icc-etcd-2 could not be verified"));
     world.node(2).peer_ports.insert(first, PortState::Open);
 
     add_address(&mut world, 2, "10.0.0.9");
@@ -224,8 +224,8 @@ fn only_zones_that_a_source_passes_get_its_rule() {
 
 #[test]
 fn the_administrators_settings_that_block_a_source_are_named() {
-    let stop = |id| Some((id, Severity::Stop));
-    let look = |id| Some((id, Severity::Look));
+    let stop = |id| Some((id, Severity::Blocker));
+    let look = |id| Some((id, Severity::Warning));
     let quarantine = "zone runtime:quarantine blocks 10.0.9.0/24";
     let cases: [(&str, &[&str], _); 9] = [
         ("runtime:public", &[quarantine], stop("firewall-zone-blocks")),
@@ -276,7 +276,7 @@ fn a_stopped_firewall_gets_rules_only_on_a_new_node_or_if_the_file_asks() {
         w.node(2).firewall = Firewall::parse("firewall tool ufw\nfirewall place ufw");
     });
     assert_eq!(
-        preflight(&mut new)[0].says,
+        preflight(&mut new)[0].headline,
         "quorate opens etcd's ports in firewalld (zone public) on icc-etcd-1, and in ufw on \
          icc-etcd-2, but only for the members."
     );

@@ -167,7 +167,8 @@ fn a_lost_node_is_down_only_if_another_member_answers() {
         for (index, name) in names.into_iter().enumerate() {
             let status = if index < count { VoterStatus::Down } else { VoterStatus::Serving };
             if index < count {
-                let lost = Event::Lost { node: name.clone(), reason: String::new(), again: false };
+                let lost =
+                    Event::Lost { node: name.clone(), reason: String::new(), will_retry: false };
                 view.apply(&Record::new(view.ms, lost));
             }
             voters.push(Voter { name, status });

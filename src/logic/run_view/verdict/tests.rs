@@ -43,17 +43,17 @@ fn a_member_that_has_not_answered_does_not_agree() {
 fn a_change_that_fails_is_unfinished_and_a_check_names_the_clusters_state() {
     let setup = fold(FAILED_SETUP, |_| true);
     assert_eq!(setup.verdict(), Some(RunVerdict::Unfinished));
-    assert_eq!(RunVerdict::new(&setup, Ended::Stopped), RunVerdict::Stopped);
+    assert_eq!(RunVerdict::new(&setup, RunOutcome::Stopped), RunVerdict::Stopped);
 
     let failed = |failure| RunVerdict::Failed { failure, has_quorum: true };
     let check = fold(CHECK, |_| true);
-    assert_eq!(RunVerdict::new(&check, Ended::Incomplete), failed(Failure::Blocker));
+    assert_eq!(RunVerdict::new(&check, RunOutcome::Incomplete), failed(Failure::Blocker));
 
     let mut check = fold(CHECK, |record| !is_first_answer(record));
     let started = check.started.clone().unwrap();
     let what = Observation::Existing { cluster: started.cluster_id, members: started.members };
     check.apply(&Record::new(check.ms, Event::Seen { what }));
-    assert_eq!(RunVerdict::new(&check, Ended::Incomplete), failed(Failure::Degraded));
+    assert_eq!(RunVerdict::new(&check, RunOutcome::Incomplete), failed(Failure::Degraded));
 }
 
 #[test]

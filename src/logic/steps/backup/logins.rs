@@ -188,7 +188,7 @@ mod tests {
         ] {
             let change = LoginChange { before, after, uses_jwt: false };
             let found = change.differences().into_iter().chain(change.restart(&[], false));
-            let says: Vec<_> = found.map(|found| found.finding().says).collect();
+            let says: Vec<_> = found.map(|found| found.finding().headline).collect();
             assert_eq!(says.len(), expected.len(), "{says:?}");
             assert!(says.iter().zip(expected).all(|(says, part)| says.contains(part)), "{says:?}");
         }

@@ -250,7 +250,7 @@ impl BackupStatus {
         let (first, rest) = self.warnings.split_first()?;
         let more =
             if rest.is_empty() { String::new() } else { format!(" (and {} more)", rest.len()) };
-        Some(format!("{}{more}", first.finding().says))
+        Some(format!("{}{more}", first.finding().headline))
     }
 
     /// One sentence with the age of the last good backup.

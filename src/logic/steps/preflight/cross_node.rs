@@ -259,7 +259,7 @@ mod tests {
         let nodes = cluster.members.iter().map(facts).collect();
         check_across_nodes(&cluster, &nodes)
             .into_iter()
-            .map(|finding| (finding.finding().says, finding.severity()))
+            .map(|finding| (finding.finding().headline, finding.severity()))
             .collect()
     }
 
@@ -272,7 +272,7 @@ mod tests {
     #[test]
     fn nodes_that_agree_are_compared_with_this_computer() {
         let says = "This computer's clock is 2 h ahead of the nodes' clocks.";
-        assert_eq!(found(|_, f| f.ahead_ms = -7_199_900), [(says.to_owned(), Severity::Look)]);
+        assert_eq!(found(|_, f| f.ahead_ms = -7_199_900), [(says.to_owned(), Severity::Warning)]);
     }
 
     #[test]
@@ -285,7 +285,7 @@ mod tests {
         };
         assert_eq!(early_until("icc-etcd-2"), []);
         let says = "icc-etcd-1, icc-etcd-2 and icc-etcd-3 reboot for updates at 02:00 UTC.";
-        assert_eq!(early_until("icc-etcd-3"), [(says.to_owned(), Severity::Look)]);
+        assert_eq!(early_until("icc-etcd-3"), [(says.to_owned(), Severity::Warning)]);
     }
 
     #[test]
@@ -302,18 +302,18 @@ mod tests {
         assert_eq!(with_outlier(|f| f.ahead_ms = 1_000), []);
         assert_eq!(
             with_outlier(|f| f.ahead_ms = -2_450),
-            one("The clock of icc-etcd-3 is 2.4 s behind the others.", Severity::Look)
+            one("The clock of icc-etcd-3 is 2.4 s behind the others.", Severity::Warning)
         );
         assert_eq!(
             with_outlier(|f| f.ahead_ms = 30_001),
-            one("The clock of icc-etcd-3 is 30.0 s ahead of the others.", Severity::Stop)
+            one("The clock of icc-etcd-3 is 30.0 s ahead of the others.", Severity::Blocker)
         );
 
         assert_eq!(
             with_outlier(|f| f.machine_id = "icc-etcd-1".to_owned()),
             one(
                 "icc-etcd-1 and icc-etcd-3 have the same machine-id: one was probably cloned.",
-                Severity::Look
+                Severity::Warning
             )
         );
 
@@ -323,12 +323,12 @@ mod tests {
             found(|name, f| f.host_keys.extend((name > "icc-etcd-3").then(key))),
             one(
                 "icc-etcd-4 and icc-etcd-5 have the same SSH host key: one was probably cloned.",
-                Severity::Look
+                Severity::Warning
             )
         );
         assert_eq!(
             with_outlier(|f| f.addresses.push("141.22.30.36".parse().unwrap())),
-            one("icc-etcd-3 has the same IP address as icc-etcd-5.", Severity::Stop)
+            one("icc-etcd-3 has the same IP address as icc-etcd-5.", Severity::Blocker)
         );
 
         let become_fifth = |f: &mut Facts| {
@@ -341,7 +341,7 @@ mod tests {
             }),
             one(
                 "icc-etcd-3 and icc-etcd-5 are the same machine: it has both addresses.",
-                Severity::Stop
+                Severity::Blocker
             )
         );
 
@@ -350,7 +350,7 @@ mod tests {
             one(
                 "The machines would get different versions of etcd: 3.4.23 on icc-etcd-1, icc-etcd-2, \
                  icc-etcd-4, icc-etcd-5; 3.5.16 on icc-etcd-3.",
-                Severity::Stop
+                Severity::Blocker
             )
         );
         assert_eq!(with_outlier(|f| f.installed = Some(EtcdVersion::new(3, 4, 30))), []);

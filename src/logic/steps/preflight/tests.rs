@@ -30,7 +30,7 @@ fn findings_with(inputs: &NodeInputs, change: impl FnOnce(&mut Facts)) -> Vec<(S
     let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
     let node = NodeContext { cluster: &cluster, member: m, files: &files, facts: &f, inputs };
     let findings = check_node(&node, &install::tasks(&node));
-    assert!(findings.iter().all(|finding| finding.finding().says.starts_with("icc-etcd-1 ")));
+    assert!(findings.iter().all(|finding| finding.finding().headline.starts_with("icc-etcd-1 ")));
     findings.into_iter().map(|finding| (finding.id().to_owned(), finding.severity())).collect()
 }
 
@@ -61,49 +61,49 @@ fn a_name_that_the_wizard_would_choose_gets_no_warning() {
 
 #[test]
 fn each_fault_produces_exactly_its_finding() {
-    use Severity::{Look, Stop};
+    use Severity::{Blocker, Warning};
     type Fault = (&'static str, Severity, fn(&mut Facts));
     let faults: &[Fault] = &[
-        ("no-debian", Stop, |f| f.obstacles.lacks_apt = true),
-        ("no-systemd", Stop, |f| f.obstacles.lacks_systemd = true),
-        ("no-systemd", Stop, |f| f.obstacles.systemd_version = Some(219)),
-        ("tools-missing", Stop, |f| f.obstacles.missing_tools.push("flock".to_owned())),
-        ("wrong-machine", Stop, |f| f.hostname = "icc-etcd-2".to_owned()),
-        ("other-hostname", Look, |f| f.hostname = "web-7".to_owned()),
-        ("address-not-there", Stop, |f| f.addresses = vec!["10.0.0.1".parse().unwrap()]),
-        ("disk-full", Stop, |f| f.disk = Some((MIN_FREE_KIB - 1, "ext4".to_owned()))),
-        ("apt-cache-full", Look, |f| {
+        ("no-debian", Blocker, |f| f.obstacles.lacks_apt = true),
+        ("no-systemd", Blocker, |f| f.obstacles.lacks_systemd = true),
+        ("no-systemd", Blocker, |f| f.obstacles.systemd_version = Some(219)),
+        ("tools-missing", Blocker, |f| f.obstacles.missing_tools.push("flock".to_owned())),
+        ("wrong-machine", Blocker, |f| f.hostname = "icc-etcd-2".to_owned()),
+        ("other-hostname", Warning, |f| f.hostname = "web-7".to_owned()),
+        ("address-not-there", Blocker, |f| f.addresses = vec!["10.0.0.1".parse().unwrap()]),
+        ("disk-full", Blocker, |f| f.disk = Some((MIN_FREE_KIB - 1, "ext4".to_owned()))),
+        ("apt-cache-full", Warning, |f| {
             f.disk = Some((0, "ext4".to_owned()));
             f.apt_cache_kib = MIN_FREE_KIB;
         }),
-        ("disk-full", Stop, |f| {
+        ("disk-full", Blocker, |f| {
             f.disk = Some((0, "ext4".to_owned()));
             f.apt_cache_kib = MIN_FREE_KIB - 1;
         }),
-        ("disk-small", Look, |f| f.disk = Some((RECOMMENDED_FREE_KIB - 1, "ext4".to_owned()))),
-        ("apt-locked", Look, |f| f.apt_lock = Some((812, "unattended-upgr".to_owned()))),
-        ("port-taken", Stop, |f| f.listeners = vec![(77, "docker-proxy".to_owned())]),
-        ("no-candidate", Stop, |f| f.offered = None),
-        ("no-candidate", Stop, |f| {
+        ("disk-small", Warning, |f| f.disk = Some((RECOMMENDED_FREE_KIB - 1, "ext4".to_owned()))),
+        ("apt-locked", Warning, |f| f.apt_lock = Some((812, "unattended-upgr".to_owned()))),
+        ("port-taken", Blocker, |f| f.listeners = vec![(77, "docker-proxy".to_owned())]),
+        ("no-candidate", Blocker, |f| f.offered = None),
+        ("no-candidate", Blocker, |f| {
             f.offered = None;
             f.obstacles.pinned = vec!["/etc/apt/preferences".to_owned()];
         }),
-        ("peer-port-blocked", Stop, |f| {
+        ("peer-port-blocked", Blocker, |f| {
             f.peer_ports.insert("141.22.30.33".parse().unwrap(), PortState::Timeout);
         }),
-        ("foreign-data", Stop, |f| f.data = Some(Data::Unknown)),
-        ("foreign-data", Stop, |f| f.data = Some(Data::Member(MemberId(1), ClusterId(2)))),
-        ("file-in-the-way", Stop, |f| {
+        ("foreign-data", Blocker, |f| f.data = Some(Data::Unknown)),
+        ("foreign-data", Blocker, |f| f.data = Some(Data::Member(MemberId(1), ClusterId(2)))),
+        ("file-in-the-way", Blocker, |f| {
             f.files.insert(CA.to_owned(), "0".to_owned());
         }),
-        ("file-in-the-way", Stop, |f| f.settings_lines = vec!["ETCD_NAME=old".to_owned()]),
-        ("data-dir-in-use", Stop, |f| f.obstacles.unrelated_files = vec!["www".to_owned()]),
-        ("data-dir-read-only", Stop, |f| f.obstacles.read_only = Some("/data".to_owned())),
-        ("other-unit", Stop, |f| f.obstacles.unit = Some(LocalUnit::Foreign)),
-        ("other-unit", Stop, |f| f.obstacles.unit = Some(LocalUnit::Compatible)),
-        ("package-on-hold", Stop, |f| f.obstacles.held = vec!["etcd-server".to_owned()]),
-        ("etcd-not-executable", Stop, |f| f.obstacles.not_executable = Some("644".to_owned())),
-        ("setting-overridden", Look, |f| {
+        ("file-in-the-way", Blocker, |f| f.settings_lines = vec!["ETCD_NAME=old".to_owned()]),
+        ("data-dir-in-use", Blocker, |f| f.obstacles.unrelated_files = vec!["www".to_owned()]),
+        ("data-dir-read-only", Blocker, |f| f.obstacles.read_only = Some("/data".to_owned())),
+        ("other-unit", Blocker, |f| f.obstacles.unit = Some(LocalUnit::Foreign)),
+        ("other-unit", Blocker, |f| f.obstacles.unit = Some(LocalUnit::Compatible)),
+        ("package-on-hold", Blocker, |f| f.obstacles.held = vec!["etcd-server".to_owned()]),
+        ("etcd-not-executable", Blocker, |f| f.obstacles.not_executable = Some("644".to_owned())),
+        ("setting-overridden", Warning, |f| {
             f.obstacles.overridden = vec![overridden("ETCD_NAME", "other")];
         }),
     ];
@@ -142,20 +142,20 @@ fn apts_lock_matters_only_to_a_task_that_needs_it() {
 
 #[test]
 fn only_what_would_fail_the_first_start_stops_a_setup() {
-    use Severity::{Look, Stop};
+    use Severity::{Blocker, Warning};
     for (output, expected) in [
         (
             "problem inodes /etc/etcd/ca.pem /\nproblem inodes /etc/default/etcd /",
-            Some(("no-inodes", Stop)),
+            Some(("no-inodes", Blocker)),
         ),
-        ("problem link /etc/etcd/ca.pem /etc/etcd", Some(("broken-link", Stop))),
+        ("problem link /etc/etcd/ca.pem /etc/etcd", Some(("broken-link", Blocker))),
         ("problem link /etc/etcd/ca.pem /etc/etcd/ca.pem", None),
-        ("broken /usr/local/bin/etcdctl", Some(("broken-programs", Look))),
-        ("command /a.conf", Some(("file-in-the-way", Stop))),
-        ("no-command /a.conf", Some(("file-in-the-way", Stop))),
-        ("no-command /a.conf\ncommand --name /a.conf", Some(("file-in-the-way", Stop))),
+        ("broken /usr/local/bin/etcdctl", Some(("broken-programs", Warning))),
+        ("command /a.conf", Some(("file-in-the-way", Blocker))),
+        ("no-command /a.conf", Some(("file-in-the-way", Blocker))),
+        ("no-command /a.conf\ncommand --name /a.conf", Some(("file-in-the-way", Blocker))),
         ("no-command /a.conf\ncommand --log-level /b.conf", None),
-        ("arguments --data-dir", Some(("flag-and-variable", Stop))),
+        ("arguments --data-dir", Some(("flag-and-variable", Blocker))),
         ("arguments --log-level", None),
     ] {
         let found =
@@ -173,9 +173,9 @@ fn another_source_address_stops_a_setup_only_if_no_name_can_cover_it() {
     let source: std::net::IpAddr = "192.0.2.9".parse().unwrap();
     let files = NodeFiles::placeholder(PathBuf::new(), Arc::default());
     for (certified, name, output, expected) in [
-        (member.address.ip(), "localhost", "", Some(Severity::Stop)),
-        (member.address.ip(), "etcd.test", "", Some(Severity::Look)),
-        (member.address.ip(), "icc-etcd-1", "named 192.0.2.9", Some(Severity::Look)),
+        (member.address.ip(), "localhost", "", Some(Severity::Blocker)),
+        (member.address.ip(), "etcd.test", "", Some(Severity::Warning)),
+        (member.address.ip(), "icc-etcd-1", "named 192.0.2.9", Some(Severity::Warning)),
         (source, "localhost", "", None),
     ] {
         let mut facts = Facts {
@@ -280,7 +280,7 @@ fn a_members_own_settings_are_not_in_the_way() {
     };
 
     assert_eq!(findings_for(Role::Member(member_id), &|_| ()), []);
-    let in_the_way = [("file-in-the-way".to_owned(), Severity::Stop)];
+    let in_the_way = [("file-in-the-way".to_owned(), Severity::Blocker)];
     assert_eq!(findings_for(Role::NonMember, &|_| ()), in_the_way);
 
     // A changed data directory has its own finding, and is no reason to move settings aside.
@@ -322,7 +322,7 @@ fn the_owner_of_data_is_named() {
     };
     let finding = foreign_data(&node).unwrap();
     assert_eq!(
-        finding.finding().says,
+        finding.finding().headline,
         "icc-etcd-1 has the data of member 8e9e05c52164694d of cluster cdf818194e3a8c32 in \
          /var/lib/etcd."
     );

@@ -119,7 +119,7 @@ fn requirements(
 }
 
 fn parse_manual_step(id: &str) -> Result<Step, String> {
-    let steps = || Step::BOOTSTRAP.into_iter().filter(|step| step.has_hands());
+    let steps = || Step::BOOTSTRAP.into_iter().filter(|step| step.can_be_manual());
     steps().find(|step| step.id() == id).ok_or_else(|| {
         let ids = steps().map(Step::id).join(", ");
         format!("{id:?} is not a step to do by hand; choose from {ids}")

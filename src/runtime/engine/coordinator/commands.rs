@@ -60,7 +60,7 @@ impl Coordinator {
             RunCommand::Remedy { node, remedy } => self.retry(node, Some(remedy)),
             RunCommand::Bookmark(text) => self.emit(Event::Marked { text }),
             RunCommand::RecordView(view) => {
-                self.emit(Event::Looked(view));
+                self.emit(Event::Viewed(view));
             }
             RunCommand::Record(events) => self.emit_all(events),
             RunCommand::Drill(step) => self.drill(step),
@@ -125,7 +125,7 @@ impl Coordinator {
     /// Emits the user's approval to change machines, at most once.
     pub(super) fn emit_approval(&mut self) {
         if !self.state.is_confirmed() {
-            self.emit(Event::Went);
+            self.emit(Event::Confirmed);
         }
     }
 }

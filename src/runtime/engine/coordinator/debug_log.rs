@@ -282,8 +282,8 @@ pub(super) fn log_event(event: &Event) {
             node = finding.node.as_ref().map(field::display),
             "run: finding"
         ),
-        Event::Went => info!("run: approved"),
-        Event::Lost { node, again, .. } => {
+        Event::Confirmed => info!("run: approved"),
+        Event::Lost { node, will_retry: again, .. } => {
             info!(%node, will_retry = again, "run: connection lost");
         }
         Event::Retried { node, .. } => info!(%node, "run: retry"),

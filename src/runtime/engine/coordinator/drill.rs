@@ -9,7 +9,7 @@ use super::Coordinator;
 use crate::{
     cluster::{MemberName, releases},
     logic::{
-        record::{Ended, Event, Intent, TaskOutcome, drill::Drilled},
+        record::{Event, Intent, RunOutcome, TaskOutcome, drill::DrillEvent},
         script::Step,
         training::drill::{self, StopPermission, may_stop},
         verification,
@@ -81,8 +81,8 @@ impl Coordinator {
     pub(super) fn drill(&mut self, step: DrillStep) {
         match step {
             DrillStep::Stop { node, typed } => {
-                if let Err(says) = self.stop_member(&node, typed.as_deref()) {
-                    self.emit_drill_event(Drilled::Refused { says });
+                if let Err(reason) = self.stop_member(&node, typed.as_deref()) {
+                    self.emit_drill_event(DrillEvent::Refused { reason });
                 }
             }
             DrillStep::RestartAll => self.restart_stopped(),
@@ -90,7 +90,7 @@ impl Coordinator {
         }
     }
 
-    fn emit_drill_event(&mut self, event: Drilled) {
+    fn emit_drill_event(&mut self, event: DrillEvent) {
         self.emit(Event::Drill { what: event });
     }
 
@@ -114,7 +114,8 @@ impl Coordinator {
         let RunConfig { intent, policy, .. } = self.config;
         let allows_drill =
             intent == Intent::Up || (intent == Intent::Check && policy.allows_drill_after_check);
-        let is_healthy = matches!(self.verdict, Some(Ended::Well | Ended::WithFindings));
+        let is_healthy =
+            matches!(self.verdict, Some(RunOutcome::Succeeded | RunOutcome::WithWarnings));
         if !allows_drill || !is_healthy {
             return Err("A drill needs a healthy cluster.".to_owned());
         }
@@ -172,7 +173,7 @@ impl Coordinator {
     fn send_stop(&mut self, node: &MemberName) {
         let leadership = self.state.drill.as_ref().and_then(|d| d.leads.as_ref());
         let led = leadership.is_some_and(|(leader, ..)| leader == node);
-        self.emit_drill_event(Drilled::Stopping { node: node.clone(), led });
+        self.emit_drill_event(DrillEvent::Stopping { node: node.clone(), led });
         if let Some(drill) = &mut self.drill {
             drill.in_flight.insert(node.clone(), InFlight::Stop);
         }
@@ -198,7 +199,7 @@ impl Coordinator {
         drill.pending_restart.remove(node);
 
         if retries == 0 {
-            self.emit_drill_event(Drilled::Starting { node: node.clone() });
+            self.emit_drill_event(DrillEvent::Starting { node: node.clone() });
             self.send_drill(node, Job::Apply(Box::new(drill::start())));
         } else {
             self.send_drill(
@@ -251,7 +252,7 @@ impl Coordinator {
                 if let Some(drill) = &mut self.drill {
                     drill.in_flight.remove(node);
                 }
-                self.emit_drill_event(Drilled::Failed { says: conflict.finding().says });
+                self.emit_drill_event(DrillEvent::Failed { error: conflict.finding().headline });
             }
             JobResult::Surveyed(_) => {
                 self.send_drill(node, Job::Apply(Box::new(drill::start())));
@@ -265,13 +266,13 @@ impl Coordinator {
             }
             JobResult::Applied(TaskOutcome::Failed { error, .. }) => {
                 let action = if is_start { "started" } else { "stopped" };
-                let says = format!("{node} could not be {action}: {error}.");
-                self.emit_drill_event(Drilled::Failed { says });
+                let message = format!("{node} could not be {action}: {error}.");
+                self.emit_drill_event(DrillEvent::Failed { error: message });
                 self.restart_after_failure(node, job);
             }
             _ => {
-                let says = format!("{node} cannot be reached; its timer restarts it.");
-                self.emit_drill_event(Drilled::Failed { says });
+                let message = format!("{node} cannot be reached; its timer restarts it.");
+                self.emit_drill_event(DrillEvent::Failed { error: message });
                 self.restart_after_failure(node, job);
             }
         }
@@ -308,7 +309,7 @@ impl Coordinator {
         drill.last_restarted = node.clone();
         let should_restart = drill.pending_restart.contains(node);
 
-        self.emit_drill_event(Drilled::Stopped { node: node.clone() });
+        self.emit_drill_event(DrillEvent::Stopped { node: node.clone() });
         if should_restart {
             self.start_member(node, 0);
         }
@@ -320,14 +321,14 @@ impl Coordinator {
             drill.stopped.remove(node);
             drill.last_restarted = node.clone();
         }
-        self.emit_drill_event(Drilled::Back { node: node.clone(), by_timer });
+        self.emit_drill_event(DrillEvent::Back { node: node.clone(), by_timer });
     }
 
     /// Handles an event from the drill's clients.
-    pub(super) fn handle_drill_event(&mut self, event: &Drilled) {
+    pub(super) fn handle_drill_event(&mut self, event: &DrillEvent) {
         let Some(drill) = &mut self.drill else { return };
         match event {
-            Drilled::Pulse(pulse) => {
+            DrillEvent::Pulse(pulse) => {
                 drill.pulses += u64::from(pulse.written > 0 || drill.pulses > 0);
                 if drill.pulses >= WARMUP_PULSES
                     && drill.end_deadline.is_none()
@@ -337,7 +338,7 @@ impl Coordinator {
                 }
                 self.renew_timers();
             }
-            Drilled::Member { node, up: true, .. } => {
+            DrillEvent::Member { node, up: true, .. } => {
                 let restarted_by_timer =
                     drill.stopped.contains(node) && !drill.in_flight.contains_key(node);
                 if restarted_by_timer {
@@ -346,9 +347,9 @@ impl Coordinator {
                     self.mark_restarted(&node, true);
                 }
             }
-            Drilled::CaughtUp { node, .. } => drop(drill.lagging.remove(node)),
-            Drilled::Checked { .. } => return self.finish_drill(),
-            Drilled::Failed { .. } if drill.verifying => return self.finish_drill(),
+            DrillEvent::CaughtUp { node, .. } => drop(drill.lagging.remove(node)),
+            DrillEvent::Checked { .. } => return self.finish_drill(),
+            DrillEvent::Failed { .. } if drill.verifying => return self.finish_drill(),
             _ => {}
         }
 
@@ -371,8 +372,8 @@ impl Coordinator {
         let caught_up = drill.lagging.is_empty() || Instant::now() > deadline;
 
         if drill.verifying && Instant::now() > deadline + CATCH_UP_TIMEOUT {
-            let says = "The writes could not be checked: no member can be reached.".to_owned();
-            self.emit_drill_event(Drilled::Failed { says });
+            let error = "The writes could not be checked: no member can be reached.".to_owned();
+            self.emit_drill_event(DrillEvent::Failed { error });
             return self.finish_drill();
         }
 
@@ -388,7 +389,7 @@ impl Coordinator {
     fn finish_drill(&mut self) {
         if let Some(drill) = self.drill.take() {
             drill.clients.shut_down();
-            self.emit_drill_event(Drilled::Ended);
+            self.emit_drill_event(DrillEvent::Ended);
         }
     }
 }
@@ -431,7 +432,7 @@ mod tests {
         let (events, emitted) = mpsc::channel();
         let mut coordinator = Coordinator::new(fake_host::config(dir.path()), events);
         let (reports, reported) = mpsc::sync_channel(64);
-        coordinator.verdict = Some(Ended::Well);
+        coordinator.verdict = Some(RunOutcome::Succeeded);
         coordinator.connector = Some(Arc::new(FailingConnector));
         coordinator.inbox = Some(reports);
         (coordinator, emitted, reported)
@@ -447,11 +448,12 @@ mod tests {
             coordinator.drill(DrillStep::Stop { node: node.clone(), typed: None });
             coordinator.drill.as_mut().unwrap().pulses = WARMUP_PULSES;
         }
-        coordinator.handle_drill_event(&Drilled::Pulse(Pulse { written: 1, ..Pulse::default() }));
+        coordinator
+            .handle_drill_event(&DrillEvent::Pulse(Pulse { written: 1, ..Pulse::default() }));
         coordinator.handle_drill_result(&nodes[0], &result);
         let starting = || -> Vec<_> {
             let started = |record: Record| match record.event {
-                Event::Drill { what: Drilled::Starting { node } } => Some(node),
+                Event::Drill { what: DrillEvent::Starting { node } } => Some(node),
                 _ => None,
             };
             emitted.try_iter().filter_map(started).collect()
@@ -473,13 +475,13 @@ mod tests {
 
         coordinator.drill(DrillStep::Stop { node, typed: None });
         let message = reported.iter().find_map(|report| match report {
-            Message::Event(Event::Drill { what: Drilled::Failed { says } }) => Some(says),
+            Message::Event(Event::Drill { what: DrillEvent::Failed { error } }) => Some(error),
             _ => None,
         });
         assert!(message.unwrap().contains("cannot connect to icc-etcd-"));
 
         coordinator.drill(DrillStep::End);
-        let over = |event| matches!(event, Event::Drill { what: Drilled::Ended });
+        let over = |event| matches!(event, Event::Drill { what: DrillEvent::Ended });
         assert!(emitted.try_iter().any(|record| over(record.event)));
         assert!(coordinator.drill.is_none());
     }

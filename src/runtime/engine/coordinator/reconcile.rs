@@ -8,7 +8,7 @@ use crate::{
         findings::{Diagnosis, Key, found, values},
         plan::{Change, ChangeKind, Decision, Reason, Reconciler, Scope},
         reconcile::{self, Advice, Approval, KnownCluster},
-        record::{Ended, Event, Intent, Observation, change::clauses, guidance::PausedChange},
+        record::{Event, Intent, Observation, RunOutcome, change::clauses, guidance::PausedChange},
         script::quote,
         survey::{MemberAnswer, records::FileVersion},
         training::manual,
@@ -363,14 +363,14 @@ impl Coordinator {
                 self.write_lock(Some(known_cluster(seen, overview, &self.config)));
             }
             (
-                Event::Judged { ended: Ended::Well, .. }
-                | Event::RunEnded { ended: Ended::Well, .. },
+                Event::Judged { ended: RunOutcome::Succeeded, .. }
+                | Event::RunEnded { ended: RunOutcome::Succeeded, .. },
                 Intent::Reset,
                 _,
             ) => self.write_lock(None),
             (
-                Event::Judged { ended: Ended::Well, .. }
-                | Event::RunEnded { ended: Ended::Well, .. },
+                Event::Judged { ended: RunOutcome::Succeeded, .. }
+                | Event::RunEnded { ended: RunOutcome::Succeeded, .. },
                 Intent::Up,
                 _,
             ) => self.release_former_cas(),

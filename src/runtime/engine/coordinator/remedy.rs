@@ -35,8 +35,8 @@ impl Coordinator {
     }
 
     pub(super) fn report_differences(&mut self, node: MemberName, ruled_out: Vec<String>) {
-        let unlike = compare_nodes::differences(&self.surveyed, &node);
-        self.emit(Event::Compared { node, unlike, ruled_out });
+        let differences = compare_nodes::differences(&self.surveyed, &node);
+        self.emit(Event::Compared { node, differences, ruled_out });
     }
 
     /// Retries a failed node, applying the remedy if the user accepted one.

@@ -5,7 +5,7 @@ use std::{sync::Arc, thread};
 use super::Coordinator;
 use crate::logic::{
     findings::{Occasion, decide},
-    record::{Ended, Intent},
+    record::{Intent, RunOutcome},
 };
 
 impl Coordinator {
@@ -19,15 +19,15 @@ impl Coordinator {
     }
 
     /// Emits those that the run has not reported itself. Returns the verdict with them.
-    pub(super) fn add_status_findings(&mut self, ended: Ended) -> Ended {
+    pub(super) fn add_status_findings(&mut self, ended: RunOutcome) -> RunOutcome {
         // A new cluster has no backups yet, and the run has just verified everything else.
         let has_more_to_check =
             self.run.reconciles() || !self.config.vault.applications().is_empty();
-        if self.config.intent == Intent::Up && ended == Ended::Well && has_more_to_check {
+        if self.config.intent == Intent::Up && ended == RunOutcome::Succeeded && has_more_to_check {
             self.start_status_query();
         }
         let Some(query) =
-            self.status_query.take().filter(|_| ended != Ended::Stopped && !self.leaving)
+            self.status_query.take().filter(|_| ended != RunOutcome::Stopped && !self.leaving)
         else {
             return ended;
         };
@@ -39,8 +39,9 @@ impl Coordinator {
         let needs_attention = findings.need_attention();
         self.report(findings);
 
-        if self.config.intent == Intent::Check && ended == Ended::Well && needs_attention {
-            Ended::WithFindings
+        if self.config.intent == Intent::Check && ended == RunOutcome::Succeeded && needs_attention
+        {
+            RunOutcome::WithWarnings
         } else {
             ended
         }

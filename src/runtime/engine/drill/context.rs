@@ -14,7 +14,7 @@ use crate::{
     logic::{
         record::{
             Event,
-            drill::{Drilled, Pulse},
+            drill::{DrillEvent, Pulse},
         },
         survey::endpoint::Port,
     },
@@ -77,7 +77,7 @@ impl ClientContext {
         }
     }
 
-    pub(super) fn emit(&self, event: Drilled) {
+    pub(super) fn emit(&self, event: DrillEvent) {
         // The channel closes only during shutdown.
         let _ = self.reports.send(Message::Event(Event::Drill { what: event }.into()));
     }
@@ -107,7 +107,7 @@ impl ClientContext {
                         let node = &member.name;
                         let reason = &failure.reason;
                         let message = format!("The {name} cannot connect to {node} yet: {reason}.");
-                        self.emit(Drilled::Failed { says: message });
+                        self.emit(DrillEvent::Failed { error: message });
                     }
                     if !failure.retryable {
                         return;
@@ -127,7 +127,7 @@ impl ClientContext {
                 continue;
             }
             let waiting = self.writes_due.load(SeqCst).saturating_sub(self.acked.load(SeqCst));
-            self.emit(Drilled::Pulse(Pulse {
+            self.emit(DrillEvent::Pulse(Pulse {
                 written: self.written.swap(0, SeqCst),
                 waiting,
                 read: self.linearizable_reads.swap(0, SeqCst),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::context::{ClientContext, REQUEST_INTERVAL, connect};
 use crate::{
     cluster::{Member, MemberId, MemberName},
-    logic::{record::drill::Drilled, steps::verify, survey::response::StatusResponse},
+    logic::{record::drill::DrillEvent, steps::verify, survey::response::StatusResponse},
     runtime::{
         engine::etcd::{connection::post, identity::TlsIdentity},
         ssh::{Host, HostError},
@@ -78,7 +78,7 @@ impl Monitor<'_> {
             self.behind.push(node.clone());
         }
         let (leader, term) = leadership.unwrap_or_default();
-        self.shared.emit(Drilled::Member { node: node.clone(), up, leader, term });
+        self.shared.emit(DrillEvent::Member { node: node.clone(), up, leader, term });
     }
 
     /// Reports a leader once a quorum follows it.
@@ -103,7 +103,7 @@ impl Monitor<'_> {
             self.last_leader = Some((id, term));
             let followers = following().map(|(&name, _)| name).filter(|name| *name != leader);
             let followers = followers.cloned().collect();
-            self.shared.emit(Drilled::Leads { node: leader.clone(), term, followers });
+            self.shared.emit(DrillEvent::Leads { node: leader.clone(), term, followers });
         }
     }
 
@@ -120,7 +120,7 @@ impl Monitor<'_> {
         self.behind.retain(|name| {
             let caught_up = statuses.get(name).filter(|status| status.index + MAX_LAG >= max_index);
             if let Some(status) = caught_up {
-                self.shared.emit(Drilled::CaughtUp { node: name.clone(), index: status.index });
+                self.shared.emit(DrillEvent::CaughtUp { node: name.clone(), index: status.index });
             }
             caught_up.is_none()
         });

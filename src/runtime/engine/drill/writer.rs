@@ -11,7 +11,7 @@ use serde::de::IgnoredAny;
 use super::context::{ClientContext, REQUEST_INTERVAL, connect};
 use crate::{
     cluster::{Member, MemberName},
-    logic::{record::drill::Drilled, training::drill},
+    logic::{record::drill::DrillEvent, training::drill},
     runtime::{
         engine::etcd::{
             connection::{EtcdConnection, post},
@@ -106,7 +106,7 @@ impl Writer<'_> {
         {
             let ms = u64::try_from(gap.as_millis()).unwrap_or(u64::MAX);
             self.shared
-                .emit(Drilled::Gap { ms, waited: self.writes_due().saturating_sub(sequence) });
+                .emit(DrillEvent::Gap { ms, waited: self.writes_due().saturating_sub(sequence) });
         }
     }
 
@@ -140,14 +140,14 @@ fn verify_writes(
         let lost = written.saturating_sub(u64::try_from(found).unwrap_or(u64::MAX));
         let delete = post(drill::delete_all(shared.version, &shared.prefix));
         let cleaned = connection.call::<IgnoredAny>(&delete).is_ok();
-        shared.emit(Drilled::Checked { by: through.clone(), written, lost, cleaned });
+        shared.emit(DrillEvent::Checked { by: through.clone(), written, lost, cleaned });
         return;
     }
 
     let message = format!(
         "The {written} acknowledged writes could not be checked through {through} within 20 s."
     );
-    shared.emit(Drilled::Failed { says: message });
+    shared.emit(DrillEvent::Failed { error: message });
 }
 
 /// How many of the first `written` writes the member has. `None` if a request fails.

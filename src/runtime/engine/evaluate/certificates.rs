@@ -210,13 +210,13 @@ impl Problem {
     fn unmet(requirement: Requirement) -> Option<Self> {
         let is_warning = match requirement.verdict {
             Verdict::Ok => return None,
-            Verdict::Look => true,
+            Verdict::Warning => true,
             Verdict::Wrong => false,
         };
         let remedy = requirement.remedy.unwrap_or_default();
         Some(Self {
             check: Some(requirement.check),
-            reason: requirement.says,
+            reason: requirement.message,
             remedy,
             is_warning,
             is_due: false,
@@ -283,7 +283,7 @@ mod tests {
                     check,
                     verdict: Verdict::Wrong,
                     brief: String::new(),
-                    says,
+                    message: says,
                     remedy,
                 };
                 (Problem::unmet(requirement).unwrap(), "replace it")
@@ -308,7 +308,7 @@ mod tests {
             ] {
                 let finding = problem.finding(usage, None, "n1");
                 assert_eq!(
-                    finding.finding().says,
+                    finding.finding().headline,
                     format!("The certificate for {owner}: it is bad.")
                 );
                 assert_eq!(finding.finding().cause, cause);
@@ -370,7 +370,9 @@ mod tests {
             [(1, "icc-etcd-1"), (2, "icc-etcd-1, icc-etcd-2"), (5, "all five members")]
         {
             let [finding] = &with_fast_clocks(count)[..] else { panic!("one finding") };
-            assert!(finding.finding().says.starts_with(&format!("The certificate for {owners}: ")));
+            assert!(
+                finding.finding().headline.starts_with(&format!("The certificate for {owners}: "))
+            );
             assert_eq!(finding.node.as_ref(), (count == 1).then_some(&members[0].name));
         }
     }

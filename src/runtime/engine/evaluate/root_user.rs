@@ -41,8 +41,10 @@ fn unusable(config: &RunConfig) -> Option<Diagnosis> {
     let worst = rows.max_by_key(|row| row.verdict)?;
     match worst.verdict {
         Verdict::Ok => None,
-        Verdict::Look => Some(warning(Key::ROOT_USER_UNUSABLE, None, values!(reason = worst.says))),
-        Verdict::Wrong => Some(report(&worst.says)),
+        Verdict::Warning => {
+            Some(warning(Key::ROOT_USER_UNUSABLE, None, values!(reason = worst.message)))
+        }
+        Verdict::Wrong => Some(report(&worst.message)),
     }
 }
 

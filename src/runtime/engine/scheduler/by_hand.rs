@@ -133,9 +133,9 @@ impl NodeProgress {
         let is_users_work = matches!(outcome, StepOutcome::Done | StepOutcome::Unchanged)
             && work.open_steps.as_ref().is_some_and(|open| open.left_to_user.contains(&self.step));
         if is_users_work {
-            (StepOutcome::Done, By::Person)
+            (StepOutcome::Done, By::User)
         } else if work.has_verified && self.step == Step::Verify {
-            (outcome, By::Person)
+            (outcome, By::User)
         } else {
             (outcome, By::Quorate)
         }

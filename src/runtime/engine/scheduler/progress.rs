@@ -580,7 +580,7 @@ impl NodeProgress {
         self.surveyed = None;
         self.given_up = !will_retry;
 
-        let lost = Event::Lost { node: node.clone(), reason, again: will_retry };
+        let lost = Event::Lost { node: node.clone(), reason, will_retry };
         let mut events = vec![lost.into()];
         if !will_retry {
             events.extend(self.end_step(node, StepOutcome::Failed));

@@ -11,7 +11,7 @@ use crate::{
     cluster::{Member, MemberName, file::tests::lab},
     logic::{
         machine_kind::MachineKind,
-        record::{Ended, Event, Intent, StepOutcome},
+        record::{Event, Intent, RunOutcome, StepOutcome},
         run_view::{RunView, node::NodeState},
         script::Step,
         steps::{NodeContext, NodeInputs, setup_tasks},
@@ -179,7 +179,7 @@ pub(crate) fn run(
     world: &Arc<FakeCluster>,
     behavior: Behavior,
     mut react: impl FnMut(&Event, &Sender<RunCommand>),
-) -> (RunView, Ended) {
+) -> (RunView, RunOutcome) {
     let run = start(config, Arc::new(FakeConnector(behavior, Arc::clone(world)))).unwrap();
     let mut state = RunView::default();
     for record in &run.events {

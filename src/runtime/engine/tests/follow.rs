@@ -117,6 +117,6 @@ fn a_failure_gets_its_verdict_while_the_other_nodes_are_followed() {
         }
     });
 
-    assert_eq!(ended, Ended::Incomplete);
+    assert_eq!(ended, RunOutcome::Incomplete);
     assert_eq!(view.step_state(&name(4), Step::Install), StepState::Failed);
 }

@@ -28,7 +28,7 @@ fn a_manual_step_is_credited_to_the_user() {
             commands.send(RunCommand::Watch { nodes, step: Step::Certificates }).unwrap();
         }
         Event::Planned { tasks, .. } => {
-            probes = tasks.iter().map(|t| t.holds.clone()).collect();
+            probes = tasks.iter().map(|t| t.probe.clone()).collect();
         }
         Event::Watched { .. } => {
             checks += 1;
@@ -74,7 +74,7 @@ fn quorate_adds_what_no_lesson_teaches_once_the_user_has_done_the_rest() {
         }
         Event::Watched { .. } => {
             for task in taught.drain(..) {
-                complete_task(&world, &first, &task.holds);
+                complete_task(&world, &first, &task.probe);
             }
         }
         Event::TaskStarted { task, .. } if task.step == Step::Install => {
@@ -139,7 +139,7 @@ fn all_members_are_verified_even_after_manual_verification() {
     assert!(world.applied_changes().iter().all(|(_, text)| *text != task.change.text));
     assert_eq!(verified.len(), 5, "{verified:?}");
     for (node, by) in verified {
-        assert_eq!(by == By::Person, node == first, "{node}");
+        assert_eq!(by == By::User, node == first, "{node}");
     }
     assert_eq!(state.node(&first).unwrap().by_hand, [Step::Verify]);
 }
@@ -231,14 +231,14 @@ fn a_finished_step_is_still_probed_but_keeps_its_outcome() {
         }
         Event::Planned { tasks, .. } => {
             let key = tasks.iter().find(|task| task.id.name == "key");
-            probe = key.map_or_default(|task| task.holds.clone());
+            probe = key.map_or_default(|task| task.probe.clone());
         }
         Event::StepEnded { step: Step::Certificates, .. } => {
             revert_task(&shared_world, &first, &probe);
             let nodes = vec![first.clone()];
             commands.send(RunCommand::Watch { nodes, step: Step::Certificates }).unwrap();
         }
-        Event::Probed { task, holds, .. } if task.name == "key" => results.push(*holds),
+        Event::Probed { task, passed, .. } if task.name == "key" => results.push(*passed),
         Event::Watched { .. } if results.last() == Some(&false) => {
             complete_task(&shared_world, &first, &probe);
             commands.send(RunCommand::Recheck { delayed: false }).unwrap();
@@ -270,7 +270,7 @@ fn a_manually_fixed_step_continues_only_on_retry() {
     let (state, ended) = run(config, &world, fails, |event, commands| match event {
         Event::Planned { node: name, tasks, .. } if *name == node => {
             let packages = tasks.iter().find(|task| task.id.name == "packages");
-            probe = packages.map_or(std::mem::take(&mut probe), |task| task.holds.clone());
+            probe = packages.map_or(std::mem::take(&mut probe), |task| task.probe.clone());
         }
         Event::Judged { .. } if log.is_empty() => {
             log.push("judged");
@@ -278,8 +278,8 @@ fn a_manually_fixed_step_continues_only_on_retry() {
             commands.send(RunCommand::Watch { nodes, step: Step::Install }).unwrap();
         }
         Event::Judged { .. } => commands.send(RunCommand::Leave).unwrap(),
-        Event::Probed { task, holds, .. } if task.name == "packages" && !log.is_empty() => {
-            log.push(if *holds { "holds" } else { "differs" });
+        Event::Probed { task, passed, .. } if task.name == "packages" && !log.is_empty() => {
+            log.push(if *passed { "holds" } else { "differs" });
         }
         Event::Watched { .. } if log.last() == Some(&"differs") => {
             complete_task(&shared_world, &node, &probe);
@@ -297,7 +297,7 @@ fn a_manually_fixed_step_continues_only_on_retry() {
     });
 
     assert_eq!(&log[..4], ["judged", "differs", "holds", "retried"]);
-    assert_eq!(ended, Ended::Incomplete, "fake hosts fail verification");
+    assert_eq!(ended, RunOutcome::Incomplete, "fake hosts fail verification");
     let node = state.node(&node).unwrap();
     assert_eq!(node.outcome(Step::Start), Some(StepOutcome::Done));
 }

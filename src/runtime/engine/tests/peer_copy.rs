@@ -192,8 +192,8 @@ fn packages_with_wrong_checksums_are_rejected() {
         _ => None,
     });
     let mismatch = mismatch.expect("the mismatch is reported");
-    assert_eq!(mismatch.severity, Severity::Stop);
-    assert!(mismatch.says.contains("do not match apt's checksums"), "{}", mismatch.says);
+    assert_eq!(mismatch.severity, Severity::Blocker);
+    assert!(mismatch.headline.contains("do not match apt's checksums"), "{}", mismatch.headline);
     let ran = world.executed.lock().unwrap();
     assert!(!ran.iter().any(|(_, text)| text.contains("base64 -d")), "nothing is uploaded");
 }

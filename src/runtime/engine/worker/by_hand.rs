@@ -74,8 +74,8 @@ impl Worker {
         self.emit(Event::Probed {
             node: node.clone(),
             task: task.id.clone(),
-            holds: passed,
-            says: output.to_vec(),
+            passed,
+            differences: output.to_vec(),
         });
 
         for mistake in handout::probed_mistakes(node, &task.id, Feedback(output), &earlier_mistakes)
@@ -109,7 +109,7 @@ impl Worker {
         }
 
         let wrong = mistakes.map(|all| all.iter().map(Diagnosis::finding).collect());
-        self.emit(Event::Watched { node, step, wrong });
+        self.emit(Event::Watched { node, step, mistakes: wrong });
     }
 }
 

@@ -32,7 +32,7 @@ impl Worker {
                 (TaskOutcome::Changed, findings)
             }
             Err(reason) => (
-                TaskOutcome::Differs { says: vec![reason.clone()] },
+                TaskOutcome::Differs { differences: vec![reason.clone()] },
                 vec![found(
                     Key::FORMER_MEMBER_ENABLED,
                     None,

@@ -142,7 +142,7 @@ impl Worker {
 
             let activity = waiting_activity(&holder);
             if announced.replace(activity.clone()).as_ref() != Some(&activity) {
-                self.emit(Event::Waiting { node: node.clone(), doing: activity });
+                self.emit(Event::Waiting { node: node.clone(), activity });
             }
 
             if self.cancel.sleep(RETRY_INTERVAL) {

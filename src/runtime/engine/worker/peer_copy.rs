@@ -136,9 +136,14 @@ impl Worker {
             if percent > last_percent {
                 last_percent = percent;
                 let node = self.member.name.clone();
-                let doing = format!("the packages for {recipient}");
-                let event =
-                    Event::Progress { node, task: task.id.clone(), percent, doing, upload: None };
+                let activity = format!("the packages for {recipient}");
+                let event = Event::Progress {
+                    node,
+                    task: task.id.clone(),
+                    percent,
+                    activity,
+                    upload: None,
+                };
                 let _ = self.reports.send(Message::Event(event.into()));
             }
         };

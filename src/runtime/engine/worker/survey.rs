@@ -125,9 +125,9 @@ impl Worker {
                 surveyed,
                 &self.stopping,
                 &mut |bytes| {
-                    let doing =
+                    let activity =
                         format!("this computer is downloading etcd: {}", units::bytes(bytes));
-                    let event = Event::Waiting { node: self.member.name.clone(), doing };
+                    let event = Event::Waiting { node: self.member.name.clone(), activity };
                     // The channel closes only during shutdown.
                     let _ = self.reports.send(Message::Event(event.into()));
                 },

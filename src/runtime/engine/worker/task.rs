@@ -35,8 +35,8 @@ impl Worker {
             self.emit(Event::Probed {
                 node: node.clone(),
                 task: task.clone(),
-                holds: passed,
-                says: probe_output.clone(),
+                passed,
+                differences: probe_output.clone(),
             });
 
             if task.name == task_name::PRIVATE_KEYS {
@@ -51,7 +51,7 @@ impl Worker {
             } else if is_mutating {
                 continue;
             } else {
-                TaskOutcome::Differs { says: probe_output }
+                TaskOutcome::Differs { differences: probe_output }
             };
             let took_ms = millis(answer.duration);
             self.emit(Event::TaskEnded { node: node.clone(), task, outcome, took_ms });
@@ -157,7 +157,7 @@ impl Worker {
                         node,
                         task: task.id.clone(),
                         percent,
-                        doing,
+                        activity: doing,
                         upload: None,
                     };
                     let _ = reports.send(Message::Event(event.into()));
@@ -276,9 +276,13 @@ fn activity_event(node: &MemberName, task: &Task, activity: Activity) -> Event {
     let (node, doing) = (node.clone(), activity.to_string());
     match activity {
         // The screen shows no activity that is complete.
-        Activity::HasDatabaseLock => {
-            Event::Progress { node, task: task.id.clone(), percent: 100, doing, upload: None }
-        }
-        _ => Event::Waiting { node, doing },
+        Activity::HasDatabaseLock => Event::Progress {
+            node,
+            task: task.id.clone(),
+            percent: 100,
+            activity: doing,
+            upload: None,
+        },
+        _ => Event::Waiting { node, activity: doing },
     }
 }

@@ -39,7 +39,7 @@ impl Worker {
                 let task = task.id.clone();
                 let activity = activity.clone();
                 let upload = Some(UploadProgress { sent, bytes });
-                let event = Event::Progress { node, task, percent, doing: activity, upload };
+                let event = Event::Progress { node, task, percent, activity, upload };
                 // The channel closes only during shutdown.
                 let _ = reports.send(Message::Event(event));
             }
@@ -69,7 +69,7 @@ impl Worker {
                 let node = name.clone();
                 let task = task.id.clone();
                 let doing = activity.to_owned();
-                let event = Event::Progress { node, task, percent, doing, upload: None };
+                let event = Event::Progress { node, task, percent, activity: doing, upload: None };
                 // The channel closes only during shutdown.
                 let _ = reports.send(Message::Event(event.into()));
             }

@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     logic::{
-        record::{Ended, Event, FORMAT, Record},
+        record::{Event, FORMAT, Record, RunOutcome},
         run_view::{RunView, activity::logged_lines},
     },
     runtime::history::{chapters::ChapterBuilder, migrate::run_log::Migration},
@@ -63,7 +63,7 @@ pub(super) struct Scan {
     pub(super) unknown_events: u64,
     /// The format number and quorate version, if the start event has a newer format.
     pub(super) newer_format: Option<(u32, String)>,
-    pub(super) ended: Option<Ended>,
+    pub(super) ended: Option<RunOutcome>,
     /// Whether the last scan reached the end of the log.
     pub(super) at_end: bool,
     /// Whether the last line is incomplete.

@@ -2,7 +2,7 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::logic::{
-    record::{Ended, Looked},
+    record::{PageView, RunOutcome},
     script::{Step, TaskId},
 };
 
@@ -162,7 +162,7 @@ fn appended_events_are_picked_up() {
         assert_eq!(reader.len(), HEALTHY[..to].lines().filter(is_whole).count());
     }
     assert!(!reader.refresh().unwrap(), "nothing was appended");
-    assert_eq!(reader.ended(), Some(Ended::Well));
+    assert_eq!(reader.ended(), Some(RunOutcome::Succeeded));
     assert_eq!(reader.state_at(3000), replay_until(HEALTHY, 3000));
     assert_eq!(reader.notes(), Vec::<String>::new());
 }
@@ -192,7 +192,7 @@ fn event() -> impl Strategy<Value = Event> {
             3 => {
                 let guided = lines.is_empty();
                 let by_hand = lines.len() == 1;
-                Event::Looked(Looked {
+                Event::Viewed(PageView {
                     node,
                     step: Step::Install,
                     guided,
@@ -204,7 +204,7 @@ fn event() -> impl Strategy<Value = Event> {
                 node,
                 task: task(),
                 percent: 7,
-                doing: lines.concat(),
+                activity: lines.concat(),
                 upload: None,
             },
             _ => Event::Output { node, task: task(), left_out: lines.len() as u64 % 3, lines },

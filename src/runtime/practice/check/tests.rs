@@ -78,7 +78,7 @@ fn each_obstacle_is_found_and_nothing_else() {
 
 #[test]
 fn machines_of_root_need_sudo() {
-    assert_eq!(check_root(Mode::Sudo, true).verdict, Verdict::Look);
+    assert_eq!(check_root(Mode::Sudo, true).verdict, Verdict::Warning);
     assert_eq!(check_root(Mode::Sudo, false).verdict, Verdict::Wrong);
     assert_eq!(check_root(Mode::Rootless, false).verdict, Verdict::Ok);
 }
@@ -87,7 +87,7 @@ fn machines_of_root_need_sudo() {
 fn only_root_installs_missing_packages() {
     assert_eq!(check_packages(Mode::Root, &[]).verdict, Verdict::Ok);
     let missing = &tools::required_tools(Mode::Rootless).take(1).collect::<Vec<_>>();
-    assert_eq!(check_packages(Mode::Sudo, missing).verdict, Verdict::Look);
+    assert_eq!(check_packages(Mode::Sudo, missing).verdict, Verdict::Warning);
     let check = check_packages(Mode::Rootless, missing);
     assert_eq!(check.verdict, Verdict::Wrong);
     assert_eq!(check.remedy, "ask an administrator to run: apt-get install mmdebstrap");

@@ -11,7 +11,7 @@ use crate::{
     },
     cluster::{MemberName, fault_tolerance},
     logic::{
-        record::{Event, Record, drill::Drilled},
+        record::{Event, Record, drill::DrillEvent},
         run_view::drill::DrillState,
     },
 };
@@ -21,7 +21,7 @@ pub(super) fn render_drills(events: &[Record]) -> String {
     let mut records: Vec<DrillRecord> = Vec::new();
     for record in events {
         let Event::Drill { what } = &record.event else { continue };
-        if matches!(what, Drilled::Began { .. }) {
+        if matches!(what, DrillEvent::Began { .. }) {
             records.push(DrillRecord { started_ms: record.ms, ..DrillRecord::default() });
         }
         if let Some(drill) = records.last_mut().filter(|drill| !drill.state.ended) {
@@ -47,17 +47,17 @@ struct DrillRecord {
 }
 
 impl DrillRecord {
-    fn apply(&mut self, ms: u64, event: &Drilled) {
+    fn apply(&mut self, ms: u64, event: &DrillEvent) {
         self.state.apply(ms, event);
         match event {
-            Drilled::Stopping { node, .. } if !self.stopped.contains(node) => {
+            DrillEvent::Stopping { node, .. } if !self.stopped.contains(node) => {
                 self.stopped.push(node.clone());
             }
-            Drilled::Gap { ms, .. } if self.state.stop_ms.is_some() => {
+            DrillEvent::Gap { ms, .. } if self.state.stop_ms.is_some() => {
                 self.longest_gap = self.longest_gap.max(Some(*ms));
             }
-            Drilled::Failed { says } if !self.failures.contains(says) => {
-                self.failures.push(says.clone());
+            DrillEvent::Failed { error } if !self.failures.contains(error) => {
+                self.failures.push(error.clone());
             }
             _ => {}
         }

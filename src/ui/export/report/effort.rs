@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::{
     cluster::MemberName,
     logic::{
-        record::{By, Event, Looked},
+        record::{By, Event, PageView},
         script::Step,
     },
     runtime::history::runs::Run,
@@ -28,7 +28,7 @@ pub(super) fn measure(runs: &[Run]) -> Effort {
 
 fn add_run(effort: &mut Effort, run: &Run) {
     // Release 0.1 did not log which page was open, but only that quorate watched a step.
-    let has_views = run.events.iter().any(|record| matches!(record.event, Event::Looked(_)));
+    let has_views = run.events.iter().any(|record| matches!(record.event, Event::Viewed(_)));
 
     let mut open = None;
     let mut done = BTreeSet::new();
@@ -41,13 +41,13 @@ fn add_run(effort: &mut Effort, run: &Run) {
         last_ms = record.ms;
 
         match &record.event {
-            Event::Looked(Looked { node, step, by_hand, .. }) => {
+            Event::Viewed(PageView { node, step, by_hand, .. }) => {
                 open = by_hand.then(|| (node.clone(), *step));
             }
             Event::Watching { node, step, .. } if !has_views => {
                 open = Some((node.clone(), *step));
             }
-            Event::StepEnded { node, step, by: By::Person, .. } => {
+            Event::StepEnded { node, step, by: By::User, .. } => {
                 done.insert((node.clone(), *step));
             }
             Event::StepUndone { node, step } => {

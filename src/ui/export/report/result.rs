@@ -9,7 +9,7 @@ use super::super::{
 };
 use crate::{
     logic::{
-        record::{Ended, Intent},
+        record::{Intent, RunOutcome},
         run_view::table::member_table,
     },
     ui::plain::summary::{describe, outcome_line},
@@ -32,7 +32,8 @@ pub(super) fn render(latest: &RunRecord<'_>, total_runs: usize, has_work_by_hand
         let headline = match run.verdict() {
             // Its duration is not that of the whole lab, or would compete with the time of the work.
             Some(verdict)
-                if (total_runs > 1 || has_work_by_hand) && run.ended == Some(Ended::Well) =>
+                if (total_runs > 1 || has_work_by_hand)
+                    && run.ended == Some(RunOutcome::Succeeded) =>
             {
                 describe(run, verdict)
             }

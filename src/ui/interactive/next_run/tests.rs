@@ -2,11 +2,11 @@ use super::*;
 use crate::logic::run_view::history::History;
 
 const RESTART: Operation = Operation::Restart { before_ms: 7 };
-const WELL: Option<Ended> = Some(Ended::Well);
-const FAILED: Option<Ended> = Some(Ended::Incomplete);
+const WELL: Option<RunOutcome> = Some(RunOutcome::Succeeded);
+const FAILED: Option<RunOutcome> = Some(RunOutcome::Incomplete);
 
 /// How the user leaves a run, and how that run has ended.
-type Turn = (Exit, Option<Ended>);
+type Turn = (Exit, Option<RunOutcome>);
 
 fn consents() -> Consents {
     Consents { accept_older_file: true, ..Consents::default() }
@@ -85,8 +85,8 @@ fn each_way_out_of_the_session_has_its_exit_code_or_returns_to_the_wizard() {
     let code = NextAction::Exit;
     let table: [(&[Turn], _); 11] = [
         (&[(Exit::Quit, WELL)], code(app::Exit::Success)),
-        (&[(Exit::Quit, Some(Ended::WithFindings))], code(app::Exit::NeedsAttention)),
-        (&[(Exit::Quit, Some(Ended::Refused))], code(app::Exit::Refused)),
+        (&[(Exit::Quit, Some(RunOutcome::WithWarnings))], code(app::Exit::NeedsAttention)),
+        (&[(Exit::Quit, Some(RunOutcome::Refused))], code(app::Exit::Refused)),
         (&[(Exit::Quit, None)], code(app::Exit::Stopped)),
         (&[(Exit::Terminated, FAILED)], code(app::Exit::Incomplete)),
         (&[(Exit::Saved, None)], code(app::Exit::Success)),

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use super::Context;
 use crate::logic::{
-    record::{Ended, Intent, StepOutcome},
+    record::{Intent, RunOutcome, StepOutcome},
     run_view::{RunPhase, changes::ChangeRow, node::NodeState},
     script::Step,
 };
@@ -69,7 +69,7 @@ pub(crate) fn for_steps(cx: &Context, current: Option<Step>) -> Vec<(StepStatus,
 
 fn status(cx: &Context, step: Step, current: Option<Step>) -> StepStatus {
     // A refused run never got past preflight.
-    if cx.run.ended == Some(Ended::Refused) {
+    if cx.run.ended == Some(RunOutcome::Refused) {
         return if step == Step::Preflight { StepStatus::Failed } else { StepStatus::Pending };
     }
 

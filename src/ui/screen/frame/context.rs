@@ -13,7 +13,7 @@ use crate::{
     cluster::{EtcdVersion, backup::BackupPolicy},
     logic::{
         machine_kind::MachineKind,
-        record::{Ended, Intent},
+        record::{Intent, RunOutcome},
         run_view::{
             RunPhase, RunView,
             cluster::{ClusterState, MemberState},
@@ -263,7 +263,7 @@ impl Context {
 
     /// Whether the run still accepts commands: even after its verdict, until the user leaves it.
     pub fn accepts_commands(&self) -> bool {
-        self.run.started.is_some() && !self.run.over && !self.engine_exited
+        self.run.started.is_some() && !self.run.is_over && !self.engine_exited
     }
 
     /// The schedule in this run's cluster file.
@@ -332,8 +332,8 @@ impl Context {
 
     /// Whether the run ended only because the user chose to stop it.
     pub(crate) fn was_stopped(&self) -> bool {
-        self.run.ended == Some(Ended::Stopped)
-            && self.run.stopping
+        self.run.ended == Some(RunOutcome::Stopped)
+            && self.run.is_stopping
             && !self.run.nodes.iter().any(NodeState::failed)
     }
 

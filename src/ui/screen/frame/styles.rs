@@ -19,7 +19,7 @@ impl Theme {
     pub(crate) fn verdict(&self, verdict: Verdict) -> Span<'static> {
         match verdict {
             Verdict::Ok => self.ok(),
-            Verdict::Look => self.warning(),
+            Verdict::Warning => self.warning(),
             Verdict::Wrong => self.error(),
         }
     }

@@ -45,6 +45,6 @@ pub(crate) fn lines(
 
 /// Each warning with its remedy, as paragraphs for the sidebar.
 pub(crate) fn paragraphs(findings: &[Finding]) -> Vec<String> {
-    let warnings = findings.iter().filter(|finding| finding.severity == Severity::Look);
-    warnings.flat_map(|f| [format!("! {}", f.says), f.remedy.clone(), String::new()]).collect()
+    let warnings = findings.iter().filter(|finding| finding.severity == Severity::Warning);
+    warnings.flat_map(|f| [format!("! {}", f.headline), f.remedy.clone(), String::new()]).collect()
 }

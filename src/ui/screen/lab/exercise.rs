@@ -374,9 +374,7 @@ fn finish(lab: &mut LabState) -> Vec<Effect> {
     let (result, subject) = match ending {
         Ending::GivenUp => ("Given up".to_owned(), "exercise"),
         Ending::Done(_) if attempt.exercise.is_exam() => ("Passed".to_owned(), "exam"),
-        Ending::Done(By::Person) if attempt.record.id.is_tutorial => {
-            ("Done".to_owned(), "exercise")
-        }
+        Ending::Done(By::User) if attempt.record.id.is_tutorial => ("Done".to_owned(), "exercise"),
         Ending::Done(_) => (format!("Repaired {}", ending.label()), "fault"),
     };
     lab.last_result = Some(format!("{result} after {took}. The {subject}: {title}."));

@@ -32,8 +32,8 @@ pub(crate) fn watch(cx: &Context, lab: &mut LabState, node: Option<&MemberName>)
     }
 
     let tasks = cx.run.node(node)?.tasks.iter();
-    let open = tasks.filter(|task| task.plan.id.step == Step::Certificates && !task.holds);
-    let output: Vec<_> = open.flat_map(|task| task.says.clone()).collect();
+    let open = tasks.filter(|task| task.plan.id.step == Step::Certificates && !task.has_passed);
+    let output: Vec<_> = open.flat_map(|task| task.differences.clone()).collect();
     if output.is_empty() || output == lab.other_ca.probe_output {
         return None;
     }

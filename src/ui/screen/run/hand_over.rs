@@ -22,7 +22,7 @@ pub(crate) fn is_idle(cx: &Context) -> bool {
         let is_running = |step| cx.run.step_state(&node.plan.name, step) == StepState::Running;
         node.undoing.is_some() || node.step.is_some_and(is_running)
     };
-    cx.run.changes.is_empty() && !cx.run.stopping && !cx.run.nodes.iter().any(is_busy)
+    cx.run.changes.is_empty() && !cx.run.is_stopping && !cx.run.nodes.iter().any(is_busy)
 }
 
 pub(crate) fn start<J, D>(cx: &mut Context, work: HandOver) -> Vec<Effect<J, D>> {

@@ -8,7 +8,7 @@ use crate::{
     cluster::MemberName,
     logic::{
         findings::{Diagnosis, Finding, Fix, Tag, has_tag, placeholder},
-        record::{Ended, TaskOutcome},
+        record::{RunOutcome, TaskOutcome},
         run_view::{
             RunView,
             node::{Link, NodeState},
@@ -44,7 +44,7 @@ impl From<&Finding> for Problem {
         Self {
             id: finding.id.clone(),
             node: finding.node.clone(),
-            message: finding.says.clone(),
+            message: finding.headline.clone(),
             cause: finding.cause.clone(),
             evidence: finding.evidence.clone(),
             remedy: finding.remedy.clone(),
@@ -69,7 +69,7 @@ pub fn problems(cx: &Context) -> Vec<Problem> {
     // file.
     for problem in problems.iter_mut().filter(|problem| !has_tag(&problem.id, Tag::Local)) {
         if let Some(node) = problem.node.as_ref().and_then(|node| run.node(node)) {
-            problem.differences.clone_from(&node.unlike);
+            problem.differences.clone_from(&node.differences);
             problem.ruled_out.clone_from(&node.ruled_out);
         }
     }
@@ -206,10 +206,12 @@ fn describe_changed_steps(run: &RunView) -> String {
 /// The headline if there is no particular problem.
 pub fn headline(cx: &Context) -> String {
     match cx.run.ended {
-        Some(Ended::Stopped) => {
+        Some(RunOutcome::Stopped) => {
             format!("You stopped the run. `{}` continues from here.", command_line::to_continue(cx))
         }
-        Some(Ended::Refused) => "Something has to be fixed first. Nothing was changed.".to_owned(),
+        Some(RunOutcome::Refused) => {
+            "Something has to be fixed first. Nothing was changed.".to_owned()
+        }
         _ => "Not every node finished.".to_owned(),
     }
 }

@@ -54,7 +54,7 @@ fn on_interrupt(model: &mut Model) -> Vec<Effect> {
 
 /// Stops the run after the current change, or immediately if it is already stopping.
 pub(super) fn stop(model: &Model) -> Vec<Effect> {
-    vec![Effect::Send(RunCommand::Stop { at_once: model.run.stopping })]
+    vec![Effect::Send(RunCommand::Stop { at_once: model.run.is_stopping })]
 }
 
 /// The dialog stays open until its text is valid.

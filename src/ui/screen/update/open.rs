@@ -28,7 +28,7 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
             PageId::Run
         }
         Destination::Page(id) => id,
-        Destination::ResumedRun => match &cx.run.looked {
+        Destination::ResumedRun => match &cx.run.view {
             Some(view) if view.guided => {
                 let step = Some(view.step);
                 return open(model, Destination::BackTo { page: PageId::Guided, step });

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::{
     logic::{
-        record::{Ended, Event, Intent, Record, drill::Drilled},
+        record::{Event, Intent, Record, RunOutcome, drill::DrillEvent},
         run_view::cluster::ClusterHealth,
     },
     ui::screen::{
@@ -51,8 +51,8 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
         {
             model.select_busy_node();
         }
-        Event::Went if model.page == PageId::Review => model.page = PageId::Run,
-        Event::Drill { what: Drilled::Ended } => model.pages.lab.drill.on_ended(),
+        Event::Confirmed if model.page == PageId::Review => model.page = PageId::Run,
+        Event::Drill { what: DrillEvent::Ended } => model.pages.lab.drill.on_ended(),
         Event::Judged { ended, .. } => return on_verdict(model, *ended, record.ms),
         Event::RunEnded { .. } if !had_verdict => return show_result(model),
         _ => {}
@@ -82,8 +82,8 @@ fn on_ready(model: &mut Model) -> Option<Effect> {
     }
 }
 
-fn on_verdict(model: &mut Model, ended: Ended, ms: u64) -> Vec<Effect> {
-    if ended == Ended::Well && is_reset(model) {
+fn on_verdict(model: &mut Model, ended: RunOutcome, ms: u64) -> Vec<Effect> {
+    if ended == RunOutcome::Succeeded && is_reset(model) {
         // With the old lock, the next setup would be refused. The summary has the remedy.
         let exit =
             if exit_summary::leftover_lock(model).is_some() { Exit::Quit } else { Exit::Rerun };
@@ -148,7 +148,7 @@ fn is_reset(model: &Model) -> bool {
 
 fn show_result(model: &mut Model) -> Vec<Effect> {
     let is_quitting = model.page == PageId::ByHand || model.pages.run.guided.is_quitting;
-    if is_quitting && model.run.stopping && model.replay.is_none() {
+    if is_quitting && model.run.is_stopping && model.replay.is_none() {
         return vec![Effect::CloseShells, Effect::Exit(Exit::Quit)];
     }
     // Keep an open shell; the result appears when the user leaves it.

@@ -9,7 +9,7 @@ use crate::{
     cluster::{MemberId, MemberName, MemberPlan, Secret},
     logic::{
         findings::{Diagnosis, Key as FindingKey, found, values},
-        record::{By, Ended, Event, Intent, Record, RunStarted, StepOutcome},
+        record::{By, Event, Intent, Record, RunOutcome, RunStarted, StepOutcome},
         script::{Step, TaskId, TaskPlan},
     },
     runtime::ssh::prompt::{Prompt, Reply},
@@ -71,7 +71,7 @@ fn ready_model_in(context: Context) -> Model {
 fn running_model() -> Model {
     let mut model = ready_model(RunMode::Live);
     model.page = PageId::Run;
-    send_event(&mut model, 3, Event::Went);
+    send_event(&mut model, 3, Event::Confirmed);
     model
 }
 
@@ -172,9 +172,13 @@ fn a_hangup_stops_the_run_and_leaves_at_once() {
 
 #[test]
 fn every_end_of_a_run_opens_the_cluster_page() {
-    for ended in
-        [Ended::Well, Ended::WithFindings, Ended::Incomplete, Ended::Refused, Ended::Stopped]
-    {
+    for ended in [
+        RunOutcome::Succeeded,
+        RunOutcome::WithWarnings,
+        RunOutcome::Incomplete,
+        RunOutcome::Refused,
+        RunOutcome::Stopped,
+    ] {
         let mut model = running_model();
         press(&mut model, KeyCode::Char('q'));
         send_event(
@@ -292,7 +296,7 @@ fn closing_a_shell_returns_to_where_it_was_opened() {
         &mut model,
         9,
         Event::RunEnded {
-            ended: Ended::Incomplete,
+            ended: RunOutcome::Incomplete,
             continue_with: None,
             has_proved_data_equal: false,
         },
@@ -312,7 +316,11 @@ fn closing_a_shell_returns_to_where_it_was_opened() {
     send_event(
         &mut model,
         9,
-        Event::RunEnded { ended: Ended::Well, continue_with: None, has_proved_data_equal: false },
+        Event::RunEnded {
+            ended: RunOutcome::Succeeded,
+            continue_with: None,
+            has_proved_data_equal: false,
+        },
     );
     assert_eq!(model.page, PageId::ByHand, "the shell stays while it is typed into");
     press(&mut model, KeyCode::F(2));
@@ -330,7 +338,7 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
     let task = TaskPlan {
         id: TaskId::new(step, "packages"),
         title: "Install etcd-server".to_owned(),
-        holds: String::new(),
+        probe: String::new(),
         change: String::new(),
         undo: None,
     };
@@ -349,7 +357,7 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
         },
         Event::StepEnded { node: node.clone(), step, outcome, took_ms: 1, by },
         Event::Judged {
-            ended: Ended::Incomplete,
+            ended: RunOutcome::Incomplete,
             continue_with: None,
             has_proved_data_equal: false,
         },
@@ -366,8 +374,8 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
     };
     assert_eq!(nodes.as_slice(), std::slice::from_ref(&node));
 
-    send_event(&mut model, 10, Event::Watching { node: node.clone(), step, look: None });
-    send_event(&mut model, 11, Event::Watched { node, step, wrong: None });
+    send_event(&mut model, 10, Event::Watching { node: node.clone(), step, script: None });
+    send_event(&mut model, 11, Event::Watched { node, step, mistakes: None });
     press(&mut model, KeyCode::F(2));
     let effects = press(&mut model, KeyCode::Char('h'));
     assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::RecordHint { .. })]));
@@ -405,7 +413,7 @@ fn u_undoes_a_step_after_confirmation() {
         step: Step::Certificates,
         outcome: StepOutcome::Done,
         took_ms: 1,
-        by: By::Person,
+        by: By::User,
     };
     send_event(&mut model, 5, ended("n2"));
 
@@ -467,7 +475,11 @@ fn a_reset_that_leaves_the_lock_ends_with_the_remedy_instead_of_a_new_setup() {
         let effects = send_event(
             &mut model,
             5,
-            Event::Judged { ended: Ended::Well, continue_with: None, has_proved_data_equal: false },
+            Event::Judged {
+                ended: RunOutcome::Succeeded,
+                continue_with: None,
+                has_proved_data_equal: false,
+            },
         );
         (effects, exit_summary::lines(&model).join("\n"))
     };

@@ -35,7 +35,10 @@ pub fn lines(model: &Model) -> Vec<String> {
     }
 
     if let Some(finding) = leftover_lock(model) {
-        return vec![format!("{name} was reset, but {}.", finding.says), finding.remedy.clone()];
+        return vec![
+            format!("{name} was reset, but {}.", finding.headline),
+            finding.remedy.clone(),
+        ];
     }
 
     if let Some(line) = additions::exam_summary(&model.lab, name) {
@@ -69,7 +72,7 @@ fn success_summary(model: &Model, name: &ClusterName) -> Vec<String> {
     }
     lines.push(model.run.restore_result() + &verdict(model, name));
     let problems = application_problems(model, &model.live);
-    lines.extend(problems.iter().map(|problem| format!("{} {}", problem.says, problem.remedy)));
+    lines.extend(problems.iter().map(|problem| format!("{} {}", problem.headline, problem.remedy)));
     lines.extend(model.run.reminders());
     lines.extend(change_line(model));
 

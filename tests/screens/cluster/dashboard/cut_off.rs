@@ -3,7 +3,7 @@
 use quorate::{
     logic::{
         findings::{Key, found, values},
-        record::{By, Ended, Event, Intent, StepOutcome},
+        record::{By, Event, Intent, RunOutcome, StepOutcome},
         script::Step,
         status::Reach,
     },
@@ -35,7 +35,7 @@ fn without_logins(intent: Intent) -> Scene {
         let (step, outcome, by) = (Step::Preflight, StepOutcome::Failed, By::Quorate);
         emit(&mut scene.model, Event::StepEnded { node, step, outcome, took_ms: 0, by });
     }
-    let ended = if intent == Intent::Check { Ended::Incomplete } else { Ended::Refused };
+    let ended = if intent == Intent::Check { RunOutcome::Incomplete } else { RunOutcome::Refused };
     emit(
         &mut scene.model,
         Event::Judged { ended, continue_with: None, has_proved_data_equal: false },

@@ -3,7 +3,7 @@
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::application::Application,
-    logic::record::{Ended, Intent},
+    logic::record::{Intent, RunOutcome},
     ui::screen::{
         Effect, Exit, JobResult, Msg, PageId, RunMode,
         cluster::{
@@ -84,7 +84,7 @@ fn a_failed_check_shows_no_menu_that_its_first_poll_would_replace() {
     let status = scene.status("++x");
     let run = &mut scene.model.run;
     run.started.as_mut().expect("a run").intent = Intent::Check;
-    run.ended = Some(Ended::Incomplete);
+    run.ended = Some(RunOutcome::Incomplete);
     run.was_running = true;
     run.apply_poll_during_run(0, &status);
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use quorate::{
     cluster::{MemberId, MemberPlan, quorum},
     logic::{
-        record::{Ended, Event, Observation, Record},
+        record::{Event, Observation, Record, RunOutcome},
         status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Reach, Status},
         survey::{
             MemberAnswer,
@@ -96,11 +96,11 @@ impl Scene {
         };
         let mut model = Model::from(cx);
         let mut entries: Vec<Event> = vec![Event::RunStarted(Box::new(started))];
-        entries.extend([Event::NoCluster, Event::Went.into()]);
+        entries.extend([Event::NoCluster, Event::Confirmed.into()]);
         entries.extend(observations.into_iter().map(|what| Event::from(Event::Seen { what })));
         let has_proved_data_equal = count > 1;
         entries.push(Event::Judged {
-            ended: Ended::Well,
+            ended: RunOutcome::Succeeded,
             continue_with: None,
             has_proved_data_equal,
         });

@@ -35,7 +35,7 @@ pub(crate) fn welcome() -> Model {
         ("root", Verdict::Ok, "sudo asks once, for the machines and their network", ""),
         (
             "packages",
-            Verdict::Look,
+            Verdict::Warning,
             "not installed: mmdebstrap",
             "quorate asks, then runs: apt-get install mmdebstrap",
         ),
@@ -63,7 +63,7 @@ pub(crate) fn welcome() -> Model {
         (
             "practice",
             MachineKind::Practice,
-            Verdict::Look,
+            Verdict::Warning,
             "stopped in Install, 3 of 5 done",
             "yesterday 16:40",
             true,

@@ -138,9 +138,9 @@ fn missing_dependencies_are_reported_and_nothing_is_installed() {
             crate::logic::findings::journal(&donor(), &stdout.lines().collect::<Vec<_>>());
         assert_eq!(findings[0].id(), "more-packages-needed");
         assert!(
-            findings[0].finding().says.contains(dependencies),
+            findings[0].finding().headline.contains(dependencies),
             "{}",
-            findings[0].finding().says
+            findings[0].finding().headline
         );
     }
     let clean_simulation = "echo 'Inst etcd-server (3.4)'; echo 'Inst etcd-client (3.4)'";

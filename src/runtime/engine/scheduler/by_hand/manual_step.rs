@@ -66,7 +66,7 @@ impl RunProgress {
         let is_possible = if self.is_changing() {
             in_round && self.is_changing_by_hand()
         } else {
-            step.has_hands()
+            step.can_be_manual()
         };
         if !is_possible {
             return Vec::new();
@@ -224,7 +224,7 @@ fn task_done_entry(node: &MemberName, task: &Task) -> Event {
 
 fn watch_event(node: &MemberName, step: Step) -> Event {
     let probe = common_mistakes::probe(step).map(|script| script.text);
-    Event::Watching { node: node.clone(), step, look: probe }.into()
+    Event::Watching { node: node.clone(), step, script: probe }.into()
 }
 
 impl NodeProgress {
@@ -321,7 +321,7 @@ impl NodeProgress {
         self.surveyed = None;
         // Without the open steps, a step is the user's if a check has found it incomplete.
         let ended = if was_incomplete && work.open_steps.is_none() {
-            self.end_step_by(node, StepOutcome::Done, By::Person)
+            self.end_step_by(node, StepOutcome::Done, By::User)
         } else if was_incomplete || self.tasks.changed {
             self.end_step(node, StepOutcome::Done)
         } else {

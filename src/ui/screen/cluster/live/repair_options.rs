@@ -7,7 +7,7 @@ use super::health::shows_failure;
 use crate::{
     logic::{
         findings::{Diagnosis, Finding, Fix},
-        record::{Ended, Intent},
+        record::{Intent, RunOutcome},
         run_view::{Repair, RunView, cluster::MemberState},
         status::Health,
         training::exercise,
@@ -77,7 +77,7 @@ fn member_states(cx: &Context) -> Vec<MemberState> {
 /// exercise defines its repair. Neither does the fault after a failed `up`: a repair is another
 /// `up`, which would fail in the same way.
 fn needs_check(cx: &Context) -> bool {
-    let has_failed = matches!(cx.run.ended, Some(Ended::Refused | Ended::Incomplete));
+    let has_failed = matches!(cx.run.ended, Some(RunOutcome::Refused | RunOutcome::Incomplete));
     cx.capabilities.rerun
         && has_fault(cx)
         && !polls::is_cut_off(cx)

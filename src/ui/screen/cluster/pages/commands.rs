@@ -128,7 +128,7 @@ impl Page<Live> for Commands {
         const MEANING: &str = " These commands repair that.";
         let Some(fault) = &self.fault else { return Vec::new() };
         let leads = std::iter::once(theme.error()).chain(std::iter::repeat(" ".into()));
-        let rows = text::wrap(&fault.finding().says, width.saturating_sub(1), " ", " ");
+        let rows = text::wrap(&fault.finding().headline, width.saturating_sub(1), " ", " ");
         let mut lines: Vec<Line<'_>> = leads
             .zip(rows)
             .map(|(lead, row)| vec![lead, Span::styled(row, theme.strong)].into())

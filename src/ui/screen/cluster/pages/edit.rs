@@ -236,7 +236,7 @@ impl Edit {
 /// this one would undo those changes.
 fn refusal(cx: &Context) -> Option<String> {
     let older = cx.run.findings.iter().find(|finding| finding.id == FindingId::OlderFile)?;
-    Some(format!("{} {} {}", older.says, older.cause, older.remedy))
+    Some(format!("{} {} {}", older.headline, older.cause, older.remedy))
 }
 
 impl Form<Live> for Edit {

@@ -115,7 +115,7 @@ impl ByHand {
         }
 
         let hides_commands = cx.hides_commands();
-        let is_recorded = cx.running() && step.has_hands();
+        let is_recorded = cx.running() && step.can_be_manual();
         let opened = Event::ChecklistOpened { node: node.clone(), step, hides_commands };
 
         let mut effects = self.open_shell(cx, lab, node, Mode::Step(step));
@@ -275,14 +275,15 @@ impl ByHand {
         }
 
         let mistake = checklist::first_mistake(self, cx);
-        let repair = mistake.and_then(|task| Feedback(&task.says).command()).map(str::to_owned);
+        let repair =
+            mistake.and_then(|task| Feedback(&task.differences).command()).map(str::to_owned);
         if let Some(command) = self.correction(cx).or(repair) {
             return Some(command);
         }
 
         let task = mistake.or(self.open_task(cx))?;
         let usual = self.checklist(cx)?.command(&task.plan.id.name);
-        Feedback(&task.says).command().or(usual).map(str::to_owned)
+        Feedback(&task.differences).command().or(usual).map(str::to_owned)
     }
 
     /// The script of the first open task. `None` if quorate does that task itself, or if the script
@@ -304,7 +305,7 @@ impl ByHand {
             Some(StepState::WaitsForQuorum) => self.listed_tasks(cx),
             _ => self.tasks(cx),
         };
-        tasks.into_iter().find(|task| !task.holds)
+        tasks.into_iter().find(|task| !task.has_passed)
     }
 
     /// The state of the checks, while the step is being checked.
@@ -329,7 +330,7 @@ impl ByHand {
         let is_step_done = finished
             && self.has_current_results(cx)
             && !tasks.is_empty()
-            && tasks.iter().all(|task| task.holds);
+            && tasks.iter().all(|task| task.has_passed);
         is_step_done || repair_shell::is_done(cx, lab)
     }
 
@@ -379,7 +380,7 @@ impl ByHand {
     /// The problems that the checks have found. A replay has those of the shell first.
     fn problems<'a>(&self, cx: &'a Context) -> Vec<&'a Finding> {
         let Some(node) = self.node(cx) else { return Vec::new() };
-        let findings = self.watch_state(cx).map_or_default(|watch| watch.wrong.as_slice());
+        let findings = self.watch_state(cx).map_or_default(|watch| watch.mistakes.as_slice());
         let findings = findings.iter().filter(|f| f.id != FindingId::StartWaits);
         let recorded = if self.is_replay() { node.overheard.last() } else { None };
         recorded.into_iter().chain(findings).collect()
@@ -582,12 +583,12 @@ impl ByHand {
         }
 
         let Some(watch) = self.watch_state(cx) else { return self.unwatched_status(cx, name) };
-        if watch.looked_ms.is_none() || !self.has_current_results(cx) {
+        if watch.polled_ms.is_none() || !self.has_current_results(cx) {
             return format!("Checking {name}, now and every 2 s.");
         }
 
         let tasks = self.listed_tasks(cx);
-        let done = tasks.iter().filter(|task| task.holds).count();
+        let done = tasks.iter().filter(|task| task.has_passed).count();
         format!("{done} of {} done on {name}.", tasks.len())
     }
 
@@ -598,7 +599,7 @@ impl ByHand {
             format!("Opening a shell on {name}.")
         } else if !cx.accepts_commands() {
             format!("Your own shell on {name}. The run has ended.")
-        } else if self.step().is_some_and(|step| !step.has_hands()) {
+        } else if self.step().is_some_and(|step| !step.can_be_manual()) {
             format!("Your own shell on {name}. {title} only checks; it changes nothing.")
         } else {
             format!("Your own shell on {name}. quorate runs {title} there.")

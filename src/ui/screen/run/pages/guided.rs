@@ -377,7 +377,7 @@ impl Page<Pacing> for Guided {
             return "Finishing first: a stop here would leave members down. Ctrl-C stops now."
                 .to_owned();
         }
-        if cx.run.stopping {
+        if cx.run.is_stopping {
             return "Stopping after the current change. Ctrl-C stops now.".to_owned();
         }
 
@@ -537,7 +537,8 @@ fn runs_step(node: &NodeState, step: Step) -> bool {
 fn awaits_probe(cx: &Context, node: &NodeState, step: Step) -> bool {
     let name = &node.plan.name;
     let is_checked = cx.run.guidance.checklist(name, step).is_some_and(|list| list.is_checked);
-    let is_open = node.tasks.iter().any(|task| cx.run.is_planned(name, step, task) && !task.holds);
+    let is_open =
+        node.tasks.iter().any(|task| cx.run.is_planned(name, step, task) && !task.has_passed);
     let has_answered = node.outcome(step).is_some() || (is_checked && is_open);
     !has_answered && !node.failed() && !matches!(node.link, Link::Lost(_))
 }

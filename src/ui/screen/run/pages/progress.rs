@@ -55,7 +55,7 @@ impl Page<Pacing> for Run {
             return "Finishing first: a stop here would leave members down. Ctrl-C stops now."
                 .to_owned();
         }
-        if cx.run.stopping {
+        if cx.run.is_stopping {
             return "Stopping after the current change. Ctrl-C stops now.".to_owned();
         }
 

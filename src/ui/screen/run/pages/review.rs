@@ -384,15 +384,15 @@ fn start_run() -> Vec<Effect> {
 }
 
 pub fn preflight_warnings(cx: &Context) -> Vec<String> {
-    warning_texts(cx.run.findings.iter().filter(|f| f.severity == Severity::Look))
+    warning_texts(cx.run.findings.iter().filter(|f| f.severity == Severity::Warning))
 }
 
 /// The costs of the plan with their remedies, and then the other warnings.
 fn warning_texts<'a>(warnings: impl IntoIterator<Item = &'a Finding>) -> Vec<String> {
     let (costs, others): (Vec<_>, Vec<_>) =
         warnings.into_iter().partition(|f| has_tag(&f.id, Tag::Cost));
-    let costs = costs.into_iter().map(|cost| format!("{} {}", cost.says, cost.remedy));
-    costs.chain(others.into_iter().map(|f| f.says.clone())).collect()
+    let costs = costs.into_iter().map(|cost| format!("{} {}", cost.headline, cost.remedy));
+    costs.chain(others.into_iter().map(|f| f.headline.clone())).collect()
 }
 
 /// What a student has done in earlier visits, if this plan continues their setup.

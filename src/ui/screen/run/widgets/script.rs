@@ -91,12 +91,12 @@ fn write_tasks<'a>(
 ) {
     for task in tasks {
         write_scripts(&task.plan, theme, writer);
-        if task.holds {
+        if task.has_passed {
             continue;
         }
         // A check that fails before its task has run is no fault.
         let symbol = if task.outcome.is_some() { theme.warning() } else { theme.muted("·") };
-        for message in &task.says {
+        for message in &task.differences {
             let line = Line::from(vec!["  ".into(), symbol.clone(), format!(" {message}").into()]);
             writer.line(line);
         }
@@ -107,7 +107,7 @@ fn write_scripts(task: &TaskPlan, theme: &Theme, writer: &mut RowWriter<'_>) {
     let available = writer.width().saturating_sub(4);
     let title = format!("{}  {}", task.id, task.title);
     writer.line(Line::from(Span::styled(title, theme.strong)));
-    for (label, script) in [("check", &task.holds), ("if it fails, run", &task.change)] {
+    for (label, script) in [("check", &task.probe), ("if it fails, run", &task.change)] {
         writer.line(theme.muted(format!("  {label}")));
         for line in script.lines().flat_map(|line| text::wrap_code(line, available)) {
             writer.line(Line::raw(format!("    {line}")));

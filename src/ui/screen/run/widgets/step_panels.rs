@@ -223,6 +223,6 @@ pub(crate) fn manual_watch(node: &NodeState, step: Step) -> Option<&WatchState> 
 /// Whether the user has started this node's member, which now waits for the others.
 pub(crate) fn start_waits(node: &NodeState) -> bool {
     let waits =
-        |watch: &WatchState| watch.wrong.iter().any(|found| found.id == FindingId::StartWaits);
+        |watch: &WatchState| watch.mistakes.iter().any(|found| found.id == FindingId::StartWaits);
     manual_watch(node, Step::Start).is_some_and(waits)
 }

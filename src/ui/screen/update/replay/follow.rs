@@ -2,7 +2,7 @@
 
 use crate::{
     logic::{
-        record::{Looked, shell::ShellPurpose},
+        record::{PageView, shell::ShellPurpose},
         run_view::{RunPhase, RunView},
         script::Step,
     },
@@ -33,7 +33,7 @@ pub fn follow_replay(model: &mut Model) {
     }
     model.lab = LabState::recorded(model);
 
-    let view = model.run.looked.clone();
+    let view = model.run.view.clone();
     model.page = recorded_page(&model.run);
     model.pages.run.guided.step = view.as_ref().map(|view| view.step);
     model.sync();
@@ -64,18 +64,18 @@ fn recorded_page(run: &RunView) -> PageId {
         // The first question of a drill comes before the drill begins.
         let awaits_drill =
             run.predictions.all().last().is_some_and(|last| last.question.step == Step::Drill);
-        let has_moved_on = run.over || !run.exercise_events.is_empty() || run.was_unhealthy;
+        let has_moved_on = run.is_over || !run.exercise_events.is_empty() || run.was_unhealthy;
         return if awaits_drill && !has_moved_on { PageId::Drill } else { PageId::Cluster };
     }
 
-    match run.looked {
-        Some(Looked { by_hand: true, .. }) => PageId::ByHand,
-        Some(Looked { guided: true, .. }) => PageId::Guided,
+    match run.view {
+        Some(PageView { by_hand: true, .. }) => PageId::ByHand,
+        Some(PageView { guided: true, .. }) => PageId::Guided,
         _ => PageId::Run,
     }
 }
 
-fn select_recorded_node(model: &mut Model, view: Option<&Looked>) {
+fn select_recorded_node(model: &mut Model, view: Option<&PageView>) {
     let index =
         view.and_then(|view| model.run.nodes.iter().position(|node| node.plan.name == view.node));
     model.node = index.unwrap_or_default();
@@ -95,7 +95,7 @@ fn select_recorded_node(model: &mut Model, view: Option<&Looked>) {
 }
 
 /// Shows a recorded shell or a step done by hand, and the hints that the user got for it.
-fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
+fn show_by_hand(model: &mut Model, view: Option<&PageView>) {
     model.pages.lab.by_hand = ByHand::default();
     // The recording of a shell follows a change of the view only after a moment.
     let has_view = model.page == PageId::ByHand;
@@ -106,7 +106,7 @@ fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
         let recorded = (node.clone(), purpose.clone());
         model.page = PageId::ByHand;
         recorded
-    } else if let Some(Looked { node, step, by_hand: true, .. }) = view {
+    } else if let Some(PageView { node, step, by_hand: true, .. }) = view {
         (node.clone(), ShellPurpose::Step { step: *step })
     } else {
         return;

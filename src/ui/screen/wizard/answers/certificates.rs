@@ -155,7 +155,7 @@ pub fn count_problems(contents: &FolderContents) -> (usize, usize) {
         if missing { CHECKS.len() } else { matching }
     };
     let total = |verdict| contents.columns.iter().map(|column| cells(column, verdict)).sum();
-    (total(Verdict::Wrong), total(Verdict::Look))
+    (total(Verdict::Wrong), total(Verdict::Warning))
 }
 
 /// The address of a member that the certificates on the page leave out, although they fit another.

@@ -77,7 +77,7 @@ fn check_failure(pair: &OfferedPair, check: Check) -> Option<String> {
             format!("{} has expired", pair.file)
         }
         Check::Dates => format!("{} is not valid yet, by this computer's clock", pair.file),
-        _ => row.says.clone(),
+        _ => row.message.clone(),
     })
 }
 
@@ -159,7 +159,7 @@ fn draw_checks(offer: &Offer, theme: &Theme, writer: &mut RowWriter<'_>) {
     remark(writer, theme, theme.ok(), &format!("{subject} has {addresses}"));
     remark(writer, theme, theme.ok(), &format!("{subject} may be used by servers and clients"));
 
-    if offer.pairs.iter().any(|pair| pair.verdict(Check::Dates) == Some(Verdict::Look)) {
+    if offer.pairs.iter().any(|pair| pair.verdict(Check::Dates) == Some(Verdict::Warning)) {
         writer.message(theme.warning(), "you will need a new certificate soon");
     }
     if let Some(file) = &offer.server_only {

@@ -7,7 +7,7 @@ use crate::{
     cluster::MemberName,
     logic::{
         findings::{Fix, FixKind},
-        record::{Ended, Intent},
+        record::{Intent, RunOutcome},
         run_view::cluster::{ClusterHealth, MemberState},
         script::Step,
         steps::install::remedy::Remedy,
@@ -108,7 +108,7 @@ impl FailurePanel {
         }
         actions.extend(later.iter().map(action));
 
-        if !cx.engine_exited && !cx.run.over {
+        if !cx.engine_exited && !cx.run.is_over {
             actions.extend((0..self.remedies(cx).len()).map(FailureAction::Remedy));
         }
         if self.failed_node(cx).is_some() && cx.capabilities.shell {
@@ -321,7 +321,7 @@ fn can_go_back(cx: &Context) -> bool {
 fn retry(cx: &Context) -> Vec<Effect> {
     let nodes = cx.run.nodes.iter();
     let failed: Vec<_> = nodes.filter(|n| n.failed()).map(|n| n.plan.name.clone()).collect();
-    let ended = matches!(cx.run.ended, Some(Ended::Refused | Ended::Stopped));
+    let ended = matches!(cx.run.ended, Some(RunOutcome::Refused | RunOutcome::Stopped));
     if cx.engine_exited || ended || failed.is_empty() {
         return vec![Effect::Exit(Exit::Rerun)];
     }

@@ -39,7 +39,7 @@ pub(super) fn lines(cx: &Context, live: &Live, theme: &Theme, width: usize) -> V
     for (index, finding) in findings.iter().enumerate() {
         // Members with the same fault share one explanation.
         if findings.get(index + 1).map(explanation) == Some(explanation(finding)) {
-            lines.extend(wrap(&finding.says, theme.strong));
+            lines.extend(wrap(&finding.headline, theme.strong));
         } else {
             lines.extend(finding_lines(finding, theme, width, max_rows));
         }
@@ -79,7 +79,7 @@ pub(super) fn paragraphs(cx: &Context, live: &Live, theme: &Theme, width: usize)
     }
 
     for finding in findings::current(cx, live) {
-        paragraphs.extend([format!("! {}", finding.says), explanation(&finding)]);
+        paragraphs.extend([format!("! {}", finding.headline), explanation(&finding)]);
         paragraphs.extend(finding.evidence.iter().map(|line| format!("  {line}")));
         paragraphs.push(String::new());
     }
@@ -93,7 +93,7 @@ fn finding_lines(
     width: usize,
     max_rows: usize,
 ) -> Vec<Line<'static>> {
-    let mut headline = text::wrap(&finding.says, width, "", "");
+    let mut headline = text::wrap(&finding.headline, width, "", "");
     let mut rest = text::wrap(&explanation(finding), width, "", "");
     if headline.len() + rest.len() > max_rows {
         let remedy = format!("{}{}", theme.key_hint("Press w for the cause. "), finding.remedy);

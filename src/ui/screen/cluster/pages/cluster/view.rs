@@ -269,9 +269,9 @@ fn describe_warning(finding: Finding) -> String {
     let diagnosis = &finding.diagnosis;
     let has_fix = !diagnosis.fixes().is_empty() || !diagnosis.conditional_fixes().is_empty();
     if has_fix && !diagnosis.is_note() {
-        format!("{} {}", finding.says, finding.remedy)
+        format!("{} {}", finding.headline, finding.remedy)
     } else {
-        finding.says
+        finding.headline
     }
 }
 

@@ -177,7 +177,8 @@ impl Fields {
     /// The answer that a finding of the plan refuses. The finding's remedy is left out, because it
     /// is about a line that was never written.
     pub(super) fn blame(&self, finding: &Finding) -> Option<Mistake> {
-        let Finding { id, severity: Severity::Stop, says, cause, evidence, .. } = finding else {
+        let Finding { id, severity: Severity::Blocker, headline, cause, evidence, .. } = finding
+        else {
             return None;
         };
         let (field, reason) = match FindingId::parse(id)? {
@@ -198,7 +199,9 @@ impl Fields {
             FindingId::AddressNotThere => (Control::Address, cause.as_str()),
             _ => return None,
         };
-        self.iter().any(|(id, _)| *id == field).then(|| field.mistake(format!("{says} {reason}")))
+        self.iter()
+            .any(|(id, _)| *id == field)
+            .then(|| field.mistake(format!("{headline} {reason}")))
     }
 
     /// Advice for the settings that people give a unit, although etcd wants a plain number.

@@ -111,11 +111,11 @@ fn risks_of_last_step(
         return Vec::new();
     };
     let last = Step::BOOTSTRAP.into_iter().rfind(|step| Some(*step) < page.step());
-    let tasks = node.tasks.iter().filter(|task| task.holds && Some(task.plan.id.step) == last);
+    let tasks = node.tasks.iter().filter(|task| task.has_passed && Some(task.plan.id.step) == last);
 
     let mut lines = Vec::new();
     for task in tasks {
-        for (index, risk) in Feedback(&task.says).risk().enumerate() {
+        for (index, risk) in Feedback(&task.differences).risk().enumerate() {
             let symbol = if index == 0 { theme.warning() } else { " ".into() };
             lines.extend(marked(symbol, risk, theme.warn, width));
         }
@@ -158,7 +158,8 @@ pub(super) fn wrapped(text: &str, style: Style, width: usize) -> Vec<Line<'stati
 /// The risks that remain after the step, and how to continue.
 fn done_lines(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     // Skip the first sentence of each risk: the task's row in the checklist shows it.
-    let risks = page.tasks(cx).into_iter().flat_map(|task| Feedback(&task.says).risk().skip(1));
+    let risks =
+        page.tasks(cx).into_iter().flat_map(|task| Feedback(&task.differences).risk().skip(1));
     let mut lines: Vec<_> = risks.flat_map(|risk| paragraph(risk, theme.warn, width)).collect();
 
     let done = format!("All done. {}", theme.key_hint(page.continue_hint()));

@@ -38,7 +38,7 @@ pub(super) fn first_mistake<'a>(page: &ByHand, cx: &'a Context) -> Option<&'a Ta
         return None;
     }
     let wrong = page.listed_tasks(cx).into_iter().filter(|task| is_wrong(task));
-    wrong.min_by_key(|task| Feedback(&task.says).is_symptom())
+    wrong.min_by_key(|task| Feedback(&task.differences).is_symptom())
 }
 
 /// If the rows do not fit into `height`, the first mistake and the open tasks matter most.
@@ -65,8 +65,8 @@ pub(super) fn lines(
         if current.is_none() { instruction(page, cx, lab, theme, width) } else { Vec::new() };
 
     let mut kept = tasks.clone();
-    let done = tasks.iter().filter(|task| task.holds);
-    let last_open = tasks.iter().rev().filter(|task| !task.holds && !is_current(task));
+    let done = tasks.iter().filter(|task| task.has_passed);
+    let last_open = tasks.iter().rev().filter(|task| !task.has_passed && !is_current(task));
     for dropped in done.chain(last_open) {
         if kept.len() == 1 || kept.iter().copied().flat_map(&rows).count() + below.len() <= height {
             break;
@@ -78,7 +78,8 @@ pub(super) fn lines(
 
 /// The task that the user works on: the first mistake, or else the first open one.
 fn current_task<'a>(page: &ByHand, cx: &'a Context) -> Option<&'a TaskState> {
-    first_mistake(page, cx).or_else(|| page.listed_tasks(cx).into_iter().find(|task| !task.holds))
+    first_mistake(page, cx)
+        .or_else(|| page.listed_tasks(cx).into_iter().find(|task| !task.has_passed))
 }
 
 /// Only the current task. Above an editor, a wrong setting comes before any other mistake.
@@ -89,8 +90,8 @@ pub(super) fn next_task(
     theme: &Theme,
     width: usize,
 ) -> Vec<Line<'static>> {
-    let open = page.listed_tasks(cx).into_iter().filter(|task| !task.holds);
-    for feedback in open.map(|task| Feedback(&task.says)) {
+    let open = page.listed_tasks(cx).into_iter().filter(|task| !task.has_passed);
+    for feedback in open.map(|task| Feedback(&task.differences)) {
         if let Some((first, others)) = feedback.wrong_settings().split_first()
             && page.shell.terminal.is_full_screen()
         {
@@ -131,7 +132,8 @@ fn current_rows(
     }
     rows.extend(instruction);
 
-    if let Some(note) = Feedback(&task.says).note().filter(|_| page.has_current_results(cx)) {
+    if let Some(note) = Feedback(&task.differences).note().filter(|_| page.has_current_results(cx))
+    {
         rows.extend(indented(&theme.muted(note), width));
     }
     rows
@@ -213,7 +215,7 @@ fn row(
 }
 
 fn task_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -> Line<'static> {
-    let feedback = Feedback(&task.says);
+    let feedback = Feedback(&task.differences);
     let message = feedback.lines().next().unwrap_or_default();
     let is_next = current_task(page, cx).is_some_and(|open| open.plan.id == task.plan.id);
     let style = if is_next { theme.strong } else { theme.dim };
@@ -225,7 +227,7 @@ fn task_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -> Lin
     if !page.has_current_results(cx) {
         return pending("not checked yet");
     }
-    if task.holds {
+    if task.has_passed {
         return done_row(page, cx, task, theme);
     }
 
@@ -254,7 +256,7 @@ fn done_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -> Lin
     } else if starts_etcd && let Some(time) = page.start_wait_time(cx) {
         let remark = format!("activating {time}. Not stuck: waiting for the others");
         row(theme.running(), task, theme.plain, theme.muted(remark))
-    } else if let Some(risk) = Feedback(&task.says).risk().next() {
+    } else if let Some(risk) = Feedback(&task.differences).risk().next() {
         row(theme.warning(), task, theme.plain, theme.muted(risk))
     } else {
         row(theme.ok(), task, theme.dim, Span::default())
@@ -280,7 +282,7 @@ fn explain(
     theme: &Theme,
     width: usize,
 ) -> Vec<Line<'static>> {
-    let feedback = Feedback(&task.says);
+    let feedback = Feedback(&task.differences);
     let heading = |remark: Span<'static>| row(theme.error(), task, theme.strong, remark);
     let wrap = |text: &str| text::wrap(text, width, INDENT, INDENT).into_iter();
 

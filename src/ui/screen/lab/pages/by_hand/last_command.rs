@@ -63,7 +63,7 @@ impl ByHand {
     }
 
     fn record_mistake(&self, found: &Diagnosis) -> Effect {
-        let mut entries = vec![Event::Overheard { finding: Box::new(found.finding()) }];
+        let mut entries = vec![Event::ShellMistake { finding: Box::new(found.finding()) }];
         if let (Some(node), Some(step)) = (self.node.clone(), self.step()) {
             entries.extend(handout::diagnosed_mistake(&node, step, found).map(Event::from));
         }
@@ -113,7 +113,7 @@ impl ByHand {
     fn install_command(&self, cx: &Context) -> Option<String> {
         let checklist = self.checklist(cx)?;
         let mut commands = Vec::new();
-        for task in self.tasks(cx).into_iter().filter(|task| !task.holds) {
+        for task in self.tasks(cx).into_iter().filter(|task| !task.has_passed) {
             commands.extend(checklist.command(&task.plan.id.name));
             if task.plan.id.name == task_name::PACKAGES {
                 return Some(commands.join(" && "));
@@ -123,7 +123,7 @@ impl ByHand {
     }
 
     fn missing_prerequisite(&self, cx: &Context) -> Option<Prerequisite> {
-        let mut open = self.tasks(cx).into_iter().filter(|task| !task.holds);
+        let mut open = self.tasks(cx).into_iter().filter(|task| !task.has_passed);
         open.find_map(|task| match (task.plan.id.step, task.plan.id.name.as_str()) {
             (Step::Install, task_name::LISTS) => Some(Prerequisite::PackageLists),
             (Step::Configure, _) => Some(Prerequisite::Configuration),

@@ -293,7 +293,7 @@ fn draw_sidebar_problems(
     let has_remedies = !page.hides_command(cx, lab);
     for finding in last.iter().chain(problems) {
         let remedy = if has_remedies { finding.remedy.as_str() } else { "" };
-        write_wrapped(writer, &finding.says, theme.strong);
+        write_wrapped(writer, &finding.headline, theme.strong);
         write_wrapped(writer, &format!("{} {remedy}", finding.cause), Style::new());
         write_wrapped(writer, " ", Style::new());
     }
@@ -341,19 +341,19 @@ fn draw_check(
     width: usize,
     writer: &mut RowWriter<'_>,
 ) {
-    let symbol = if task.holds { theme.ok() } else { theme.error() };
+    let symbol = if task.has_passed { theme.ok() } else { theme.error() };
     let title = Span::styled(format!(" {}", task.plan.title), theme.strong);
     writer.line(Line::from(vec![symbol, title]));
 
     // Output from before the task was done is out of date.
-    if !task.holds {
-        for message in Feedback(&task.says).lines() {
+    if !task.has_passed {
+        for message in Feedback(&task.differences).lines() {
             let rows = text::wrap_code(&format!("  returned  {message}"), width);
             writer.lines(rows.into_iter().map(Line::raw));
         }
     }
     writer.line(Line::raw(match checklist_item(&task.plan.id) {
-        _ if !task.holds => "  exit 1: no".to_owned(),
+        _ if !task.has_passed => "  exit 1: no".to_owned(),
         Some(item) => format!("  exit 0: yes, {}", item.check),
         None => "  exit 0: yes".to_owned(),
     }));
@@ -361,14 +361,14 @@ fn draw_check(
     // While commands are hidden, hide the probe's script too: it can contain the command that
     // corrects a mistake.
     if !cx.hides_commands() {
-        for line in task.plan.holds.lines().flat_map(|line| text::wrap_code(line, width)) {
+        for line in task.plan.probe.lines().flat_map(|line| text::wrap_code(line, width)) {
             writer.line(theme.muted(format!("  | {line}")));
         }
     }
 }
 
 fn draw_finding(finding: &Finding, theme: &Theme, width: usize, writer: &mut RowWriter<'_>) {
-    writer.line(Line::from(vec![theme.warning(), " ".into(), finding.says.clone().into()]));
+    writer.line(Line::from(vec![theme.warning(), " ".into(), finding.headline.clone().into()]));
     for line in text::wrap(&format!("{} {}", finding.cause, finding.remedy), width, "", "") {
         writer.line(Line::raw(format!("  {line}")));
     }

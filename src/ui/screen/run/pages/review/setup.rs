@@ -111,7 +111,7 @@ fn step_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
 /// Preflight's findings, except for the firewall's rules, which are a step.
 fn findings(cx: &Context) -> impl Iterator<Item = &Finding> {
     let all = cx.run.findings.iter();
-    all.filter(|found| found.severity == Severity::Look && found.id != FindingId::FirewallRules)
+    all.filter(|found| found.severity == Severity::Warning && found.id != FindingId::FirewallRules)
 }
 
 /// The most important first.
@@ -123,7 +123,7 @@ fn note_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
         return lines;
     }
 
-    let mut notes: Vec<_> = remarks.into_iter().map(|found| found.says.clone()).collect();
+    let mut notes: Vec<_> = remarks.into_iter().map(|found| found.headline.clone()).collect();
     notes.extend(work_so_far(cx).map(|work| format!("Done by you: {work}.")));
     notes.extend(steps::slow_disk_note(cx));
     notes.extend(steps::open_metrics_port(cx).map(|port| {

@@ -103,7 +103,7 @@ impl Cells<'_> {
     fn progress(&self, node: &NodeState) -> Line<'static> {
         let running = |word| self.line(self.theme.running(), &[word, "busy"]);
         let total = self.tasks(node).count();
-        let done = self.tasks(node).filter(|task| task.holds).count();
+        let done = self.tasks(node).filter(|task| task.has_passed).count();
 
         match (&node.progress, self.step) {
             // A full bar would suggest that the step is done.

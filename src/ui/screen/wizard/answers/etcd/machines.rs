@@ -195,10 +195,10 @@ fn cross_node_warnings(cluster: &Cluster, surveys: BTreeMap<MemberName, Facts>) 
 
     let warnings = diagnoses.iter().map(Diagnosis::finding).map(|finding| {
         let remedy = match finding.severity {
-            Severity::Stop => "Fix this before you continue.".to_owned(),
-            Severity::Look => finding.remedy,
+            Severity::Blocker => "Fix this before you continue.".to_owned(),
+            Severity::Warning => finding.remedy,
         };
-        format!("{} {remedy}", finding.says)
+        format!("{} {remedy}", finding.headline)
     });
     warnings.collect()
 }

@@ -122,7 +122,7 @@ pub(super) fn request(cx: &mut Context, answers: &Answers) -> Vec<Effect> {
         .iter()
         .flat_map(|column| &column.rows)
         .filter(|row| row.verdict == Verdict::Wrong)
-        .map(|row| row.says.clone())
+        .map(|row| row.message.clone())
         .collect();
 
     match etcd::cluster(answers) {

@@ -113,8 +113,8 @@ fn problems(column: &Column) -> Vec<String> {
     let cells = column.rows.iter().filter(|cell| cell.verdict != Verdict::Ok);
     let sentences =
         cells.sorted_by_key(|cell| Reverse(cell.verdict)).map(|cell| match &cell.remedy {
-            Some(remedy) => format!("{}. {remedy}", cell.says),
-            None => format!("{}.", cell.says),
+            Some(remedy) => format!("{}. {remedy}", cell.message),
+            None => format!("{}.", cell.message),
         });
     sentences.collect()
 }

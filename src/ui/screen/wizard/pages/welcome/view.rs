@@ -294,7 +294,7 @@ fn draw_checks(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWrit
 
 fn is_listed_after_failures(check: &Check) -> bool {
     check.verdict != Verdict::Wrong
-        && (check.verdict == Verdict::Look || ALWAYS_SHOWN.contains(&check.label.as_str()))
+        && (check.verdict == Verdict::Warning || ALWAYS_SHOWN.contains(&check.label.as_str()))
 }
 
 fn draw_check(
