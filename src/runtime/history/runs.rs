@@ -15,7 +15,7 @@ use super::run_log_reader;
 use crate::{
     base::units::{TimeStyle, utc_time},
     logic::{
-        record::{By, Event, Record, RunStarted},
+        record::{By, Event, Observation, Record, RunStarted},
         run_view::RunView,
         script::{Step, TaskPlan},
     },
@@ -23,7 +23,7 @@ use crate::{
 
 /// A report's fingerprint has the times of this many records at the start of a lab.
 /// They are few enough that a run has logged them before a report can be saved.
-pub const FIRST_RECORDS: usize = 20;
+const FIRST_RECORDS: usize = 20;
 
 /// One run, timed from its own start.
 #[derive(Clone, Debug)]
@@ -31,6 +31,8 @@ pub struct Run {
     /// As announced, with the IDs that the cluster file predicts.
     pub started: RunStarted,
     pub events: Vec<Record>,
+    /// The times of its first records, which tell a lab from every other.
+    pub first_times: Vec<u64>,
     /// The final state.
     pub state: RunView,
 }
@@ -58,7 +60,7 @@ impl Run {
         let has_help = !self.state.help_uses().is_empty();
         let last = self.events.len().saturating_sub(1);
         let is_needed = |(index, record): &(usize, Record)| match record.event {
-            _ if *index < FIRST_RECORDS || *index == last => true,
+            _ if *index == last => true,
             Event::Planned { .. } => has_help,
             Event::StepStarted { step, .. } => step == Step::Members,
             Event::StepEnded { by, .. } => by == By::User,
@@ -107,15 +109,31 @@ fn split_owned(events: impl Iterator<Item = Record>) -> Vec<Run> {
                 started.at = utc_time(time, TimeStyle::Rfc3339);
             }
             let started = (**started).clone();
-            runs.push(Run { started, events: Vec::new(), state: RunView::default() });
+            let (events, first_times) = Default::default();
+            runs.push(Run { started, events, first_times, state: RunView::default() });
         }
         if let Some(run) = runs.last_mut() {
             let record = Record { ms: ms.saturating_sub(start_ms), event };
+            if run.first_times.len() < FIRST_RECORDS && !adds_to_neighbor(&run.events, &record) {
+                run.first_times.push(record.ms);
+            }
             run.state.apply(&record);
             run.events.push(record);
         }
     }
     runs
+}
+
+/// Whether `record` only adds to its neighbor, and so has no time of its own. Counting it would change
+/// the fingerprints in reports that students have already handed in.
+fn adds_to_neighbor(earlier: &[Record], record: &Record) -> bool {
+    match record.event {
+        Event::Seen { what: Observation::Voters { .. } } | Event::MemberTransition { .. } => true,
+        Event::ReleaseNotes { .. } => {
+            earlier.last().is_some_and(|last| matches!(last.event, Event::Numbered { .. }))
+        }
+        _ => false,
+    }
 }
 
 /// The run logs in a folder, oldest first.

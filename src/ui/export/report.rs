@@ -209,8 +209,7 @@ fn short_digest(digest: &Digest) -> String {
 /// Tells labs apart by the timing of their first logins. A class can share its token and addresses,
 /// and two students can start in the same second.
 fn fingerprint(first: &Run) -> String {
-    let records = first.events.iter().take(runs::FIRST_RECORDS);
-    let times: Vec<_> = records.flat_map(|record| record.ms.to_be_bytes()).collect();
+    let times: Vec<_> = first.first_times.iter().flat_map(|ms| ms.to_be_bytes()).collect();
     short_digest(&Digest::of(&times))
 }
 

@@ -58,6 +58,14 @@ fn a_new_report_from_the_logs_of_three_visits_has_every_row_of_the_stored_one() 
     assert_has_line(&report, &["all 229 acknowledged writes were checked: 0 lost"]);
 }
 
+/// The plan's release notes are among the first records, and format 1 had no line for them.
+#[test]
+fn a_lab_keeps_its_fingerprint() {
+    let dir = copy_folder(&sample("lab/state/runs/practice"), |text, _| text.to_owned());
+    let report = says(&dir, &["report", "20270107T211829Z.ndjson", "--anonymous"]);
+    assert_has_line(&report, &["| lab fingerprint | 7951627e |"]);
+}
+
 #[test]
 fn an_unfinished_lab_keeps_its_work_by_hand() {
     let dir = copy_folder(&sample("unfinished-lab"), |text, _| text.to_owned());
