@@ -22,17 +22,6 @@ const KEY_COMMENT: &str = "Private keys";
 /// Only `*` is a wildcard. A `?` would match the `*` of a new line, which covers more.
 type Glob = wildmatch::WildMatchPattern<'*', '\0'>;
 
-/// Appends `names` to the `.gitignore` in `dir`. Existing lines are kept and take precedence: a
-/// name that any pattern matches, even a negated one, is not added.
-///
-/// # Errors
-/// If the `.gitignore` cannot be read or written.
-pub fn name_keys<'a>(dir: &Path, names: impl IntoIterator<Item = &'a str>) -> io::Result<()> {
-    let existing = read(dir)?;
-    let is_new = |name: &&str| last_match(existing.lines(), &format!("/{name}")).is_none();
-    append(dir, KEY_COMMENT, names.into_iter().filter(is_new))
-}
-
 /// Ignores these keys, their dated copies, and all keys with a usual name, even if a negated pattern
 /// such as `!*.pem` includes them. Call it before writing a key.
 pub(crate) fn cover_keys<'a>(
@@ -122,7 +111,6 @@ mod tests {
             (Some("target"), "target\n# Private keys\n/ca-key.pem\n/n1-key.pem\n"),
             (Some("/ca-key.pem\r\n"), "/ca-key.pem\r\n# Private keys\n/n1-key.pem\n"),
             (Some("*-key.pem\n"), "*-key.pem\n"),
-            (Some("*\n!n1*\n"), "*\n!n1*\n"),
         ] {
             let dir = tempfile::tempdir().unwrap();
             let file = dir.path().join(".gitignore");
@@ -130,7 +118,7 @@ mod tests {
                 fs::write(&file, existing).unwrap();
             }
             for _ in 0..2 {
-                name_keys(dir.path(), ["ca-key.pem", "n1-key.pem"]).unwrap();
+                append(dir.path(), KEY_COMMENT, ["ca-key.pem", "n1-key.pem"]).unwrap();
                 assert_eq!(fs::read_to_string(&file).unwrap(), expected);
             }
         }

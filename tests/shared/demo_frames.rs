@@ -48,9 +48,9 @@ pub(crate) fn assert_presentable(frames: &[Vec<String>]) {
         let chapters = narration
             .chapter
             .iter()
-            .filter_map(|chapter| Some((chapter.title.as_ref()?, &chapter.says)));
+            .filter_map(|chapter| Some((chapter.title.as_ref()?, &chapter.caption)));
         let mut captions =
-            chapters.chain(narration.poster.iter().map(|poster| (&poster.title, &poster.says)));
+            chapters.chain(narration.poster.iter().map(|poster| (&poster.title, &poster.caption)));
         let caption =
             captions.find(|(title, says)| footer.contains(*title) && footer.contains(*says));
         let title = caption.map(|(title, _)| title.as_str());

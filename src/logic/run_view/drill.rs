@@ -124,7 +124,7 @@ impl DrillState {
                 }
             }
             DrillEvent::Starting { node } => {
-                self.update_member(node, |member| member.starting = true)
+                self.update_member(node, |member| member.starting = true);
             }
             DrillEvent::Back { node, by_timer } => self.update_member(node, |member| {
                 member.stopped = None;

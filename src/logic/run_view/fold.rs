@@ -264,7 +264,7 @@ impl RunView {
                 self.update_node(node, |n| {
                     n.differences.clone_from(unlike);
                     n.ruled_out.clone_from(ruled_out);
-                })
+                });
             }
             Event::Offered { node, remedy } => self.update_node(node, |n| {
                 if !n.remedies.contains(remedy) {
@@ -272,7 +272,7 @@ impl RunView {
                 }
             }),
             Event::UndoStarted { node, step } => {
-                self.update_node(node, |n| n.undoing = Some(*step))
+                self.update_node(node, |n| n.undoing = Some(*step));
             }
             Event::TaskUndone { node, outcome: TaskOutcome::Failed { error, tail }, .. } => {
                 self.update_node(node, |n| {

@@ -568,9 +568,11 @@ impl Coordinator {
             self.emit_all(output);
         }
 
-        self.emit(event.clone());
-        if let Event::Drill { what: drill_event } = &event {
-            self.handle_drill_event(drill_event);
+        if let Event::Drill { what } = event {
+            self.emit(Event::Drill { what: what.clone() });
+            self.handle_drill_event(&what);
+        } else {
+            self.emit(event);
         }
     }
 

@@ -367,7 +367,7 @@ pub fn setup_scripts(config: &RunConfig, overview: &Overview) -> Event {
 pub fn authentication_note(config: &RunConfig, overview: &Overview) -> Option<Event> {
     let mut notes = reconcile::release_notes(&config.cluster, &overview.surveys, &[]);
     notes.retain(|note| matches!(note, ReleaseNote::WeakAuthentication(_)));
-    (!notes.is_empty()).then(|| Event::ReleaseNotes { notes })
+    (!notes.is_empty()).then_some(Event::ReleaseNotes { notes })
 }
 
 /// Stops the run if the plan has changed since it was reviewed.

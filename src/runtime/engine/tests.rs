@@ -66,7 +66,7 @@ fn promise_3_nothing_is_changed_before_go() {
             commands.send(RunCommand::Stop { at_once: false }).unwrap();
         }
     });
-    assert!(state.phase == RunPhase::Review);
+    assert_eq!(state.phase, RunPhase::Review);
     assert_eq!((world.applied_changes(), ended), (vec![], RunOutcome::Stopped));
 }
 

@@ -297,14 +297,14 @@ impl Verifier {
     ) -> QueryOutcome {
         let Reply { answer: seen, metrics } = reply;
         let is_rejected = seen.has_other_ca;
-        emit(Event::Seen { what: Observation::Member(seen) }.into());
+        emit(Event::Seen { what: Observation::Member(seen) });
 
         measurement.quota_bytes = metrics.quota_bytes;
         measurement.revisions = metrics.revisions;
         measurement.strain_metrics = Some(metrics.strain);
         if let Some((p99_us, samples)) = metrics.fsync {
             let node = self.member.name.clone();
-            emit(Event::Seen { what: Observation::Fsync { node, p99_us, of: samples } }.into());
+            emit(Event::Seen { what: Observation::Fsync { node, p99_us, of: samples } });
         }
 
         if is_rejected { QueryOutcome::CertificateRejected } else { QueryOutcome::Responded }
@@ -323,7 +323,7 @@ impl Verifier {
     ) -> Result<JobResult, HostError> {
         match result {
             Ok(result) => {
-                emit(Event::Seen { what: seen(self.member.name.clone()) }.into());
+                emit(Event::Seen { what: seen(self.member.name.clone()) });
                 Ok(result)
             }
             Err(RequestError::Node(error)) if is_fatal(&error) => Err(error),

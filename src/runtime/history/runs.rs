@@ -64,9 +64,13 @@ impl Run {
             Event::Planned { .. } => has_help,
             Event::StepStarted { step, .. } => step == Step::Members,
             Event::StepEnded { by, .. } => by == By::User,
-            Event::StepUndone { .. } | Event::Viewed(_) | Event::Watching { .. } => true,
-            Event::Found { .. } | Event::ShellMistake { .. } => true,
-            Event::Drill { .. } | Event::Judged { .. } => true,
+            Event::StepUndone { .. }
+            | Event::Viewed(_)
+            | Event::Watching { .. }
+            | Event::Found { .. }
+            | Event::ShellMistake { .. }
+            | Event::Drill { .. }
+            | Event::Judged { .. } => true,
             _ => false,
         };
         let needed = self.events.into_iter().enumerate().filter(is_needed);

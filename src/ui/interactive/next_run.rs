@@ -95,7 +95,7 @@ impl NextRun {
 
         match exit {
             Exit::Rerun if was_reset && ended == Some(RunOutcome::Succeeded) => {
-                self.set_up_after_reset()
+                self.set_up_after_reset();
             }
             Exit::Rerun => {}
             Exit::UndoAll => self.reset(Operation::Reset { remove_packages: false }),

@@ -211,7 +211,7 @@ fn configuring(output: &str, hides_commands: bool) -> Model {
     let commands = [("settings".to_owned(), "mv etcd.default /etc/default/etcd".to_owned())].into();
     let differences: Vec<_> = output.lines().map(str::to_owned).collect();
     for entry in [
-        Event::Watching { node: node.clone(), step, script: None }.into(),
+        Event::Watching { node: node.clone(), step, script: None },
         Event::Planned {
             node: node.clone(),
             step,
@@ -220,8 +220,8 @@ fn configuring(output: &str, hides_commands: bool) -> Model {
             mode: Some(ManualMode::Assist),
             settings: None,
         },
-        Event::Probed { node: node.clone(), task, passed: false, differences }.into(),
-        Event::Watched { node, step, mistakes: None }.into(),
+        Event::Probed { node: node.clone(), task, passed: false, differences },
+        Event::Watched { node, step, mistakes: None },
     ] {
         receive(&mut model, entry);
     }
@@ -379,7 +379,7 @@ fn a_course_can_hide_the_commands_and_then_no_other_key_shows_them() {
                     node,
                     step: Step::Install,
                     tasks,
-                    commands: Default::default(),
+                    commands: [].into(),
                     mode: None,
                     settings: None,
                 },

@@ -316,7 +316,7 @@ fn a_student_who_has_skipped_a_required_step_is_not_asked_again() {
                 node: node.clone(),
                 step,
                 tasks: Vec::new(),
-                commands: Default::default(),
+                commands: [].into(),
                 mode: None,
                 settings: None,
             };

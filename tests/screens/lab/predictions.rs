@@ -63,7 +63,7 @@ impl Lab {
         for effect in update(&mut self.model, message) {
             let entries = match effect {
                 Effect::Send(RunCommand::Record(entries)) => entries,
-                Effect::Send(RunCommand::RecordView(view)) => vec![Event::Viewed(view).into()],
+                Effect::Send(RunCommand::RecordView(view)) => vec![Event::Viewed(view)],
                 Effect::Job(Job::Lab(LabJob::Observe { script, .. })) => {
                     self.scripts.push(script.text);
                     continue;

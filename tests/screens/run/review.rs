@@ -367,7 +367,7 @@ fn promise_3_an_unfinished_lab_skips_the_review_only_on_practice_machines() {
         let mut model = crate::model_at(&begun, 500);
         (model.mode, model.page) = (mode, PageId::Run);
         model.capabilities.back = Some(OpenedFrom::Welcome);
-        model.run.course = Some(model.inputs.course.syllabus.clone().into());
+        model.run.course = Some(model.inputs.course.syllabus.clone());
         model.lab.earlier = Arc::new(earlier.lab_work());
         model.sync();
         update(&mut model, Msg::Run(Box::new(Record::new(500, Event::Ready))));
@@ -380,7 +380,7 @@ fn a_student_who_returns_sees_their_work_and_is_asked_before_the_rest_is_skipped
     let begun = HEALTHY.replace("\"there\":[]", "\"there\":[\"certificates\"]");
     let mut model = crate::model_at(&begun, 500);
     (model.mode, model.page) = (RunMode::Live, PageId::Run);
-    model.run.course = Some(model.inputs.course.syllabus.clone().into());
+    model.run.course = Some(model.inputs.course.syllabus.clone());
     model.run.student = Some("Ada".to_owned());
     Arc::make_mut(&mut model.lab.earlier)
         .steps

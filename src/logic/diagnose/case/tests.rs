@@ -386,7 +386,7 @@ fn a_failed_task_quotes_its_error_and_names_what_blocks_its_path() {
             node: node.clone(),
             step: id.step,
             tasks: vec![plan],
-            commands: Default::default(),
+            commands: [].into(),
             mode: None,
             settings: None,
         };

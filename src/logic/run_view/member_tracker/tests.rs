@@ -173,10 +173,7 @@ fn a_lost_node_is_down_only_if_another_member_answers() {
             }
             voters.push(Voter { name, status });
         }
-        view.apply(&Record::new(
-            view.ms,
-            Event::Seen { what: Observation::Voters { voters: voters.into() } },
-        ));
+        view.apply(&Record::new(view.ms, Event::Seen { what: Observation::Voters { voters } }));
         describe(&view.cluster(None))
     };
     assert_eq!(after_losing(5), "UNKNOWN ?????");

@@ -79,7 +79,7 @@ impl ClientContext {
 
     pub(super) fn emit(&self, event: DrillEvent) {
         // The channel closes only during shutdown.
-        let _ = self.reports.send(Message::Event(Event::Drill { what: event }.into()));
+        let _ = self.reports.send(Message::Event(Event::Drill { what: event }));
     }
 
     pub(super) fn finishing(&self) -> Option<MemberName> {

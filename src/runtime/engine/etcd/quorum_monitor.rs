@@ -74,7 +74,7 @@ fn poll_members(
             }
             let (answers, decided) = state;
             let observation = Observation::Quorum { node: member.name.clone(), answers, decided };
-            if reports.send(Message::Event(Event::Seen { what: observation }.into())).is_err() {
+            if reports.send(Message::Event(Event::Seen { what: observation })).is_err() {
                 return;
             }
         }

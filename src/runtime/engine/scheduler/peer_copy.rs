@@ -50,7 +50,7 @@ impl RunProgress {
             return Vec::new();
         };
         search.offered = Some((copy, remedy.clone()));
-        vec![Event::Offered { node: recipient.clone(), remedy }.into()]
+        vec![Event::Offered { node: recipient.clone(), remedy }]
     }
 
     /// Retries a failed node with the copy that the user accepted. Returns `false` if the offer is

@@ -525,7 +525,7 @@ impl RunProgress {
             mode: None,
             settings,
         };
-        if first { vec![Event::StepStarted { node, step }.into(), planned] } else { vec![planned] }
+        if first { vec![Event::StepStarted { node, step }, planned] } else { vec![planned] }
     }
 
     pub fn end_step(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<Event> {
@@ -581,7 +581,7 @@ impl NodeProgress {
         self.given_up = !will_retry;
 
         let lost = Event::Lost { node: node.clone(), reason, will_retry };
-        let mut events = vec![lost.into()];
+        let mut events = vec![lost];
         if !will_retry {
             events.extend(self.end_step(node, StepOutcome::Failed));
         }
@@ -625,7 +625,7 @@ impl NodeProgress {
         self.busy_ms = 0;
         self.tasks.todo.clear();
 
-        let ended = Event::StepEnded { node: node.clone(), step, outcome, took_ms, by }.into();
+        let ended = Event::StepEnded { node: node.clone(), step, outcome, took_ms, by };
         std::iter::once(ended).chain(self.keep_watching(node)).collect()
     }
 

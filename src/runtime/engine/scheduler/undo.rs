@@ -93,6 +93,6 @@ impl RunProgress {
             self.run_until.insert(node.clone(), previous);
         }
         self.write_check = WriteCheck::Pending;
-        vec![Event::StepUndone { node: node.clone(), step }.into()]
+        vec![Event::StepUndone { node: node.clone(), step }]
     }
 }

@@ -19,10 +19,8 @@ fn format_event(event: &Event) -> Option<(String, String)> {
 
     for (name, value) in fields {
         match name.as_str() {
-            // Addresses and timings vary between nodes.
-            "host" | "took_ms" => {}
-            // The screen's tests cover what the progress page shows.
-            "commands" | "settings" => {}
+            // Addresses and timings vary between nodes. The screen's tests cover the others.
+            "host" | "took_ms" | "commands" | "settings" => {}
             "tasks" => {
                 for task in value.as_array()? {
                     write!(line, " {}", task["id"].as_str()?).unwrap();

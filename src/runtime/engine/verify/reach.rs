@@ -93,7 +93,7 @@ impl Verifier {
                 fault: fault.as_ref().map(ToString::to_string),
                 took_us: elapsed_micros(started_at),
             });
-            emit(Event::Seen { what: observation }.into());
+            emit(Event::Seen { what: observation });
             measurement.path_faults.extend(fault.map(|fault| (other.name.clone(), fault)));
         }
 

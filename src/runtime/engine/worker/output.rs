@@ -46,7 +46,7 @@ impl TaskOutput {
         let Self { node, task, reports, tail, left_out, .. } = self;
         if !tail.is_empty() {
             let event = Event::Output { node, task, lines: tail.into(), left_out };
-            drop(reports.send(Message::Event(event.into())));
+            drop(reports.send(Message::Event(event)));
         }
     }
 }

@@ -144,7 +144,7 @@ impl Worker {
                     activity,
                     upload: None,
                 };
-                let _ = self.reports.send(Message::Event(event.into()));
+                let _ = self.reports.send(Message::Event(event));
             }
         };
 

@@ -129,7 +129,7 @@ impl Worker {
                         format!("this computer is downloading etcd: {}", units::bytes(bytes));
                     let event = Event::Waiting { node: self.member.name.clone(), activity };
                     // The channel closes only during shutdown.
-                    let _ = self.reports.send(Message::Event(event.into()));
+                    let _ = self.reports.send(Message::Event(event));
                 },
             )?;
             self.tried_release = true;

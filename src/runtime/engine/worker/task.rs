@@ -143,7 +143,7 @@ impl Worker {
                 let previous = last_activity.replace(activity);
                 if previous != Some(activity) || !activity.is_from_apt() {
                     let event = activity_event(&node, task, activity);
-                    let _ = reports.send(Message::Event(event.into()));
+                    let _ = reports.send(Message::Event(event));
                 }
                 if !activity.is_from_apt() {
                     return;
@@ -160,7 +160,7 @@ impl Worker {
                         activity: doing,
                         upload: None,
                     };
-                    let _ = reports.send(Message::Event(event.into()));
+                    let _ = reports.send(Message::Event(event));
                 }
                 Some(_) => {}
                 None => output.push(line),

@@ -71,7 +71,7 @@ impl Worker {
                 let doing = activity.to_owned();
                 let event = Event::Progress { node, task, percent, activity: doing, upload: None };
                 // The channel closes only during shutdown.
-                let _ = reports.send(Message::Event(event.into()));
+                let _ = reports.send(Message::Event(event));
             }
         };
 

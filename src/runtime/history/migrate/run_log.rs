@@ -124,7 +124,7 @@ impl OldRun {
                 move_fields(&mut detail, &mut event, &fields);
             }
             ("planned", _) => {
-                move_fields(&mut detail, &mut event, &["commands", "mode", "settings"])
+                move_fields(&mut detail, &mut event, &["commands", "mode", "settings"]);
             }
             ("progress", "upload") => event["upload"] = detail,
             ("found", _) => {

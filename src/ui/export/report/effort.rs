@@ -27,7 +27,7 @@ pub(super) fn measure(runs: &[Run]) -> Effort {
 }
 
 fn add_run(effort: &mut Effort, run: &Run) {
-    // Release 0.1 did not log which page was open, but only that quorate watched a step.
+    // If a log does not tell which page was open, the step that quorate watches stands in for it.
     let has_views = run.events.iter().any(|record| matches!(record.event, Event::Viewed(_)));
 
     let mut open = None;

@@ -351,7 +351,7 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
             node: node.clone(),
             step,
             tasks: vec![task],
-            commands: Default::default(),
+            commands: [].into(),
             mode: None,
             settings: None,
         },

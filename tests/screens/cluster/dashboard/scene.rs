@@ -96,8 +96,8 @@ impl Scene {
         };
         let mut model = Model::from(cx);
         let mut entries: Vec<Event> = vec![Event::RunStarted(Box::new(started))];
-        entries.extend([Event::NoCluster, Event::Confirmed.into()]);
-        entries.extend(observations.into_iter().map(|what| Event::from(Event::Seen { what })));
+        entries.extend([Event::NoCluster, Event::Confirmed]);
+        entries.extend(observations.into_iter().map(|what| Event::Seen { what }));
         let has_proved_data_equal = count > 1;
         entries.push(Event::Judged {
             ended: RunOutcome::Succeeded,

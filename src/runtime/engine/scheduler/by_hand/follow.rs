@@ -104,7 +104,7 @@ impl RunProgress {
         }
 
         let is_first = self.polling.selected.replace(node).is_none();
-        is_first.then(|| Event::Following)
+        is_first.then_some(Event::Following)
     }
 
     /// Whether the run itself chooses the manual steps of this node.

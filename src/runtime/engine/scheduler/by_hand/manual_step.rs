@@ -168,7 +168,7 @@ impl RunProgress {
 
         if is_open && !progress.tasks.announced {
             progress.tasks.announced = true;
-            vec![Event::StepStarted { node: node.clone(), step }.into(), planned]
+            vec![Event::StepStarted { node: node.clone(), step }, planned]
         } else {
             vec![planned]
         }
@@ -219,12 +219,12 @@ fn checklist_entry(node: &MemberName, step: Step, mode: ManualMode, tasks: &[Tas
 
 fn task_done_entry(node: &MemberName, task: &Task) -> Event {
     let outcome = TaskOutcome::Unchanged;
-    Event::TaskEnded { node: node.clone(), task: task.id.clone(), outcome, took_ms: 0 }.into()
+    Event::TaskEnded { node: node.clone(), task: task.id.clone(), outcome, took_ms: 0 }
 }
 
 fn watch_event(node: &MemberName, step: Step) -> Event {
     let probe = common_mistakes::probe(step).map(|script| script.text);
-    Event::Watching { node: node.clone(), step, script: probe }.into()
+    Event::Watching { node: node.clone(), step, script: probe }
 }
 
 impl NodeProgress {

@@ -37,7 +37,7 @@ fn a_detail_that_cannot_be_read_leaves_its_event_intact() {
     let unreadable = json!({ "is": "unfinished", "command": 1 });
     for detail in [json!({ "is": "new" }), unreadable, json!([]), json!(null)] {
         let line = json!({ "ms": 1, "event": event, "detail": detail });
-        assert_eq!(convert(CHECK, &line), [event.clone()], "{detail}");
+        assert_eq!(convert(CHECK, &line), std::slice::from_ref(&event), "{detail}");
     }
 }
 
@@ -76,7 +76,7 @@ fn a_field_of_the_wrong_kind_stops_nothing() {
                     .for_each(|(key, field)| pointers(field, &format!("{path}/{key}"), all));
             }
             Value::Array(items) => {
-                items.iter().take(1).for_each(|item| pointers(item, &format!("{path}/0"), all))
+                items.iter().take(1).for_each(|item| pointers(item, &format!("{path}/0"), all));
             }
             _ => {}
         }

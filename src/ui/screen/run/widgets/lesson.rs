@@ -211,7 +211,7 @@ pub(crate) fn first_sentences(
 pub(crate) fn fill_in(cx: &Context, node: &MemberName, text: &str) -> String {
     let members: Vec<_> =
         cx.run.nodes.iter().map(|member| (&member.plan.name, member.plan.address)).collect();
-    // Older logs have no token.
+    // A log may lack the token.
     let token = cx.run.started.as_ref().and_then(|started| started.token.as_ref());
     let text = text.replace("{token}", &token.map_or_else(|| "…".to_owned(), ToString::to_string));
     Placeholders::new(node, &members, cx.version()).fill(&text)

@@ -18,10 +18,10 @@ use crate::{
 /// Writes the steps. The last `below` rows stay free.
 pub(crate) fn steps(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, below: usize) {
     let etcd = cx.version().map_or_else(|| "etcd".to_owned(), |version| format!("etcd {version}"));
-    let preflight = if cx.run.phase != RunPhase::Preflight {
-        "done: every machine was checked"
-    } else {
+    let preflight = if cx.run.phase == RunPhase::Preflight {
         "checks every machine first"
+    } else {
+        "done: every machine was checked"
     };
     let texts = [
         preflight.to_owned(),
