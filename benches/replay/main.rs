@@ -1,4 +1,4 @@
-//! Measures how fast a replay opens and seeks in very long logs.
+//! Measures how fast a replay opens and seeks in very long logs, and a report's memory for very many.
 //!
 //! `cargo bench --bench replay` prints a table. With `-- --assert`, it fails if a limit is
 //! exceeded. Two logs of a million events are generated from the demo run: one repeats its output,
@@ -6,6 +6,7 @@
 #![expect(clippy::print_stdout, reason = "the results go to stdout")]
 #![expect(clippy::print_stderr, reason = "progress goes to stderr")]
 
+mod history;
 mod long;
 #[path = "../terminal/process.rs"]
 mod process;
@@ -36,7 +37,7 @@ const SEEKS: u64 = 300;
 fn main() -> Result<()> {
     let work_dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("replay");
     fs::create_dir_all(&work_dir)?;
-    let mut rows = vec![demo()];
+    let mut rows = vec![demo(), history::measure(&work_dir)?];
     for shape in [Shape::Output, Shape::Changes] {
         let file = work_dir.join(format!("{shape:?}.ndjson"));
         eprintln!("a log that {shape:?}");
