@@ -29,7 +29,7 @@ use quorate::{
     runtime::history::{
         chapters::Chapter,
         narration::Narration,
-        run_log_reader::{self},
+        run_log_reader::{self, parse_log},
     },
     ui::export::frames::{RenderOptions, render_picture},
 };
@@ -71,8 +71,7 @@ fn read(path: &Path) -> String {
 }
 
 fn events(log: &str) -> Vec<Record> {
-    let lines = read(&root().join(log));
-    lines.lines().map(|line| serde_json::from_str(line).expect("an event")).collect()
+    parse_log(&read(&root().join(log)))
 }
 
 /// Returns a frame's rows as text, without trailing spaces.
@@ -435,8 +434,9 @@ fn the_report_keeps_the_work_of_earlier_days() {
     std::fs::create_dir_all(&runs).expect("a folder");
     let by_hand = read(&root().join("tests/fixtures/screens/by-hand.ndjson"));
     // The next day's run finds everything in place.
-    let later =
-        by_hand.replace(r#","by":"person""#, "").replace(r#""there":[]"#, r#""there":["x"]"#);
+    let later = by_hand
+        .replace(r#","by":"person""#, "")
+        .replace(r#""traces":[]"#, r#""traces":[{"kind":"own_data"}]"#);
     std::fs::write(runs.join("20261201T100000Z.ndjson"), &by_hand).expect("written");
     let last = runs.join("20261202T100000Z.ndjson");
     std::fs::write(&last, later).expect("written");

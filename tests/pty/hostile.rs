@@ -50,12 +50,16 @@ fn cluster(folder: &Path) {
 
 #[test]
 fn somebody_elses_run_log_cannot_reach_the_terminal() {
+    assert_log_is_sanitized(include_str!("../fixtures/screens/healthy.ndjson"));
+    assert_log_is_sanitized(include_str!("../fixtures/logs/v1-healthy.ndjson"));
+}
+
+fn assert_log_is_sanitized(text: &str) {
     let dir = TempDir::new().expect("a folder");
     let log = dir.path().join("run.ndjson");
-    let text = include_str!("../fixtures/screens/healthy.ndjson");
     let (first, rest) = text.split_once('\n').expect("lines");
     let finding = format!(
-        r#"{{"ms":1,"event":{{"is":"found","finding":{{"id":"{ESCAPED}","severity":"stop","node":null,"says":"{ESCAPED}","cause":"{ESCAPED}","evidence":["{ESCAPED}"],"remedy":"{ESCAPED}"}}}}}}"#
+        r#"{{"ms":1,"event":{{"is":"found","finding":{{"id":"{ESCAPED}","severity":"stop","node":null,"says":"{ESCAPED}","cause":"{ESCAPED}","evidence":["{ESCAPED}"],"remedy":"{ESCAPED}","diagnosis":{{"key":"{ESCAPED}","node":null,"severity":"stop"}}}}}}}}"#
     );
     let marked = format!(r#"{{"ms":2,"event":{{"is":"marked","text":"{ESCAPED}"}}}}"#);
     fs::write(&log, format!("{first}\n{finding}\n{marked}\n{rest}")).expect("a log");

@@ -32,9 +32,7 @@ fn program(name: &str) -> PathBuf {
         let built = Command::new(env!("CARGO")).args(args).status();
         assert!(built.expect("cargo starts").success(), "the examples must build");
     });
-    let test = std::env::current_exe().expect("a path");
-    let target = test.ancestors().nth(2).expect("target/debug/deps/pty");
-    target.join("examples").join(name)
+    PathBuf::from(env!("CARGO_BIN_EXE_quorate")).with_file_name("examples").join(name)
 }
 
 fn open(log: &str, mode: &str) -> Session {

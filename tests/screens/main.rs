@@ -41,6 +41,10 @@ use quorate::{
 use ratatui::{Terminal, backend::TestBackend};
 use shared::snapshots::assert_snapshot;
 
+/// Three forms of a part of a survey's event: nothing is set up, some files are, and etcd runs.
+const FRESH_NODE: &str = r#""is_running":false,"there":[],"traces":[]"#;
+const BEGUN_NODE: &str = r#""is_running":false,"traces":[{"kind":"files","in_place":3,"total":5}]"#;
+const RUNNING_NODE: &str = r#""is_running":true,"traces":[{"kind":"process"}]"#;
 const HEALTHY: &str = include_str!("../fixtures/screens/healthy.ndjson");
 const NO_PACKAGES: &str = include_str!("../fixtures/screens/no-packages.ndjson");
 const FOREIGN_DATA: &str = include_str!("../fixtures/screens/foreign-data.ndjson");

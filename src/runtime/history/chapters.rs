@@ -424,7 +424,10 @@ mod tests {
         let setup = include_str!("../../../tests/fixtures/screens/healthy.ndjson");
         let reset =
             setup.lines().next().unwrap().replace(r#""intent":"up""#, r#""intent":"reset""#);
-        let rerun = setup.replace(r#""there":[]"#, r#""there":["etcd is running"]"#);
+        let rerun = setup.replace(
+            r#""is_running":false,"there":[],"traces":[]"#,
+            r#""is_running":true,"traces":[{"kind":"process"}]"#,
+        );
         let check = include_str!("../../../tests/fixtures/screens/agrees.ndjson");
         assert_eq!(keys(&[setup, &reset, setup]), format!("{0} {0}", keys(&[setup])));
         let restore = include_str!("../../../tests/fixtures/screens/exercises.ndjson");

@@ -199,7 +199,10 @@ mod tests {
 
     #[test]
     fn a_lab_reaches_back_to_fresh_machines_or_a_reset_and_skips_other_clusters() {
-        let check = &CHECK.replace(r#""there":[]"#, r#""there":["etcd is running"]"#)[..];
+        let check = &CHECK.replace(
+            r#""is_running":false,"there":[],"traces":[]"#,
+            r#""is_running":true,"traces":[{"kind":"process"}]"#,
+        )[..];
         let reset = check.replace(r#""intent":"check""#, r#""intent":"reset""#);
         let other = check.replace("198.18.", "198.19.");
         for (logs, expected) in [

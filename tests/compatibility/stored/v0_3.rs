@@ -40,7 +40,7 @@ use quorate::{
         history::{
             cluster_lock, connections,
             exercises::{self, Ending},
-            run_log_reader::RunLogReader,
+            run_log_reader::{RunLogReader, parse_log},
             runs::{self, Run},
         },
         practice,
@@ -104,7 +104,8 @@ fn each_log_loses_nothing_and_ends_with_the_members() {
         let path = sample(log);
         let reader = RunLogReader::open(&path).unwrap();
         assert_eq!(reader.notes(), Vec::<String>::new(), "{log}");
-        assert_eq!(reader.events(0).count(), text(&path).lines().count(), "{log}");
+        let records: Vec<_> = reader.events(0).map(Result::unwrap).collect();
+        assert!(records == parse_log(&text(&path)), "{log}");
         let run = folded(&path);
         assert_eq!(run.ended, Some(RunOutcome::Succeeded), "{log}");
         let replay = says(&dir, &["replay", path.to_str().unwrap(), "--plain"]);

@@ -252,7 +252,7 @@ fn a_mark_is_typed() {
 /// The page must not tell the user to take their time while members are down.
 #[test]
 fn there_is_no_time_to_lose_while_members_are_down() {
-    let running = |count| NO_PACKAGES.replacen("\"there\":[]", "\"there\":[\"etcd runs\"]", count);
+    let running = |count| NO_PACKAGES.replacen(crate::FRESH_NODE, crate::RUNNING_NODE, count);
     let says = |log: &str| quorate::ui::screen::status_line(&crate::model_at(log, u64::MAX));
     assert!(says(&running(0)).ends_with("You have all the time you want."));
     assert_eq!(says(&running(2)), "At most 2 of 5 members are up, and writes need 3.");
@@ -264,7 +264,7 @@ fn there_is_no_time_to_lose_while_members_are_down() {
 #[test]
 fn what_was_there_already_is_not_told_as_changed_by_this_run() {
     let log = crate::HEALTHY
-        .replace("\"there\":[]", "\"there\":[\"etcd runs\"]")
+        .replace(crate::FRESH_NODE, crate::RUNNING_NODE)
         .replace("\"changed\"", "\"unchanged\"");
     let after =
         log.lines().find(|line| line.contains("step_ended") && line.contains("\"install\""));

@@ -57,7 +57,7 @@ fn progress(done: usize) -> String {
 
 /// A log whose survey finds etcd on the nodes.
 fn in_use(log: &str) -> String {
-    log.replace(r#""there":[]"#, r#""there":["etcd is running"]"#)
+    log.replace(crate::FRESH_NODE, crate::RUNNING_NODE)
 }
 
 #[test]

@@ -199,7 +199,7 @@ fn promise_3_on_own_servers_running_is_preselected_but_enter_alone_never_starts_
 
 #[test]
 fn members_that_run_are_not_said_to_be_started() {
-    let runs = HEALTHY.replace("\"there\":[]", "\"there\":[\"etcd runs\"]");
+    let runs = HEALTHY.replace(crate::FRESH_NODE, crate::RUNNING_NODE);
     let text = |log: &str| {
         let mut model = crate::model_at(log, 500);
         key(&mut model, KeyCode::Char('d'));
@@ -207,7 +207,7 @@ fn members_that_run_are_not_said_to_be_started() {
     };
     assert!(text(&runs).contains("already running; will restart only for changed settings"));
     assert!(text(HEALTHY).contains("all together, and at every boot"));
-    let runs_on = |n| HEALTHY.replacen("\"there\":[]", "\"there\":[\"etcd runs\"]", n);
+    let runs_on = |n| HEALTHY.replacen(crate::FRESH_NODE, crate::RUNNING_NODE, n);
     assert!(text(&runs_on(4)).contains("will start on icc-etcd-5; running on the others"));
     assert!(text(&runs_on(2)).contains("will start on three members; running on the others"));
 }
@@ -362,7 +362,7 @@ fn promise_3_an_unfinished_lab_skips_the_review_only_on_practice_machines() {
     let opened = Event::ChecklistOpened { node, step: Step::Install, hides_commands: false };
     earlier.run.apply(&Record::new(500, opened));
 
-    let begun = HEALTHY.replace("\"there\":[]", "\"there\":[\"certificates\"]");
+    let begun = HEALTHY.replace(crate::FRESH_NODE, crate::BEGUN_NODE);
     for (mode, page) in [(RunMode::Practice, PageId::Guided), (RunMode::Live, PageId::Review)] {
         let mut model = crate::model_at(&begun, 500);
         (model.mode, model.page) = (mode, PageId::Run);
@@ -377,7 +377,7 @@ fn promise_3_an_unfinished_lab_skips_the_review_only_on_practice_machines() {
 
 #[test]
 fn a_student_who_returns_sees_their_work_and_is_asked_before_the_rest_is_skipped() {
-    let begun = HEALTHY.replace("\"there\":[]", "\"there\":[\"certificates\"]");
+    let begun = HEALTHY.replace(crate::FRESH_NODE, crate::BEGUN_NODE);
     let mut model = crate::model_at(&begun, 500);
     (model.mode, model.page) = (RunMode::Live, PageId::Run);
     model.run.course = Some(model.inputs.course.syllabus.clone());

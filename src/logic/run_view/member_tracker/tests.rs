@@ -144,7 +144,11 @@ fn polls_keep_a_waiting_plan_current_but_do_not_vouch_for_a_silent_member() {
 fn another_etcd_on_a_node_does_not_cost_a_future_cluster_its_quorum() {
     for intent in ["up", "check"] {
         let log = SETUP
-            .replacen(r#""there":[]"#, r#""there":["etcd is running"]"#, 1)
+            .replacen(
+                r#""is_running":false,"there":[],"traces":[]"#,
+                r#""is_running":true,"traces":[{"kind":"process"}]"#,
+                1,
+            )
             .replace(r#""intent":"up""#, &format!(r#""intent":"{intent}""#));
         let mut view = RunView::default();
         let records = log.lines().map(|line| serde_json::from_str::<Record>(line).unwrap());

@@ -16,8 +16,9 @@ const PREFLIGHT: [&str; 3] = [
     "logic/steps/install/tarball/findings",
     "runtime/engine/evaluate/certificates",
 ];
-const START_AND_VERIFY: [&str; 5] = [
+const START_AND_VERIFY: [&str; 6] = [
     "logic/steps/start",
+    "logic/verification",
     "logic/steps/verify",
     "logic/diagnose/case",
     "logic/diagnose/unit",
