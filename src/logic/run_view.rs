@@ -228,11 +228,17 @@ impl RunView {
     }
 
     /// Frees the bulk of a finished run, which only the screen shows.
-    pub fn drop_scripts_and_output(&mut self) {
+    pub fn condense(&mut self) {
         (self.plan_text, self.files, self.setup_scripts, self.setup_commands) = Default::default();
-        (self.activities, self.history) = Default::default();
+        (self.activities, self.history, self.earlier) = Default::default();
+        self.guidance.drop_checklists();
         for node in &mut self.nodes {
             node.log = VecDeque::new();
+            // The probes of Start tell whether a member has started.
+            node.tasks.retain(|task| {
+                let is_unchanged = matches!(task.outcome, Some((TaskOutcome::Unchanged, _)));
+                !is_unchanged || task.plan.id.step == Step::Start
+            });
             node.tasks.iter_mut().for_each(|task| task.plan.drop_scripts());
             node.tasks.shrink_to_fit();
         }

@@ -108,6 +108,10 @@ impl Guidance {
         }
     }
 
+    pub(super) fn drop_checklists(&mut self) {
+        self.checklists.clear();
+    }
+
     fn set_checked(&mut self, node: &MemberName, step: Step, is_checked: bool) {
         if let Some(checklist) = self.checklists.get_mut(&(node.clone(), step)) {
             checklist.is_checked = is_checked;

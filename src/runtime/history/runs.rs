@@ -82,7 +82,7 @@ impl Run {
                 tasks.iter_mut().for_each(TaskPlan::drop_scripts);
             }
         }
-        self.state.drop_scripts_and_output();
+        self.state.condense();
         self
     }
 
