@@ -32,7 +32,7 @@ fn program(name: &str) -> PathBuf {
         let built = Command::new(env!("CARGO")).args(args).status();
         assert!(built.expect("cargo starts").success(), "the examples must build");
     });
-    PathBuf::from(env!("CARGO_BIN_EXE_quorate")).with_file_name("examples").join(name)
+    PathBuf::from(env!("CARGO_TARGET_TMPDIR")).with_file_name("debug/examples").join(name)
 }
 
 fn open(log: &str, mode: &str) -> Session {
