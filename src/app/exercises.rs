@@ -96,9 +96,9 @@ impl PracticeMachines {
         attempt.record.nodes.iter().filter_map(|node| self.loaded.cluster.member(node))
     }
 
-    fn record(&self, entries: Vec<Event>) {
+    fn record(&self, events: Vec<Event>) {
         // The send fails if the user has left the run.
-        let _ = self.run.send(RunCommand::Record(entries));
+        let _ = self.run.send(RunCommand::Record(events));
     }
 
     fn back_up(&self) -> Result<()> {

@@ -27,6 +27,14 @@ pub enum TaskOutcome {
     Stopped,
 }
 
+impl TaskOutcome {
+    /// Whether this takes the place of the task's `earlier` outcome. Probing a changed task again
+    /// does not.
+    pub fn replaces(&self, earlier: &Self) -> bool {
+        !(*earlier == Self::Changed && *self == Self::Unchanged)
+    }
+}
+
 /// How a step ended on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -105,10 +105,7 @@ impl TaskState {
     pub(super) fn end(&mut self, outcome: &TaskOutcome, took_ms: u64) {
         self.running = false;
         self.has_passed = matches!(outcome, TaskOutcome::Unchanged | TaskOutcome::Changed);
-
-        // Probing a changed task again must not overwrite its outcome.
-        let was_changed = matches!(self.outcome, Some((TaskOutcome::Changed, _)));
-        if !(was_changed && *outcome == TaskOutcome::Unchanged) {
+        if self.outcome.as_ref().is_none_or(|(earlier, _)| outcome.replaces(earlier)) {
             self.outcome = Some((outcome.clone(), took_ms));
         }
     }

@@ -534,8 +534,8 @@ impl Coordinator {
         }
 
         match message {
-            Message::Event(entry) if self.is_explained(&entry) => {}
-            Message::Event(entry) => self.forward_or_hold(entry),
+            Message::Event(event) if self.is_explained(&event) => {}
+            Message::Event(event) => self.forward_or_hold(event),
             Message::Line(node, task, line) => {
                 self.outputs.push_line(node, task, line, Instant::now());
             }
@@ -604,23 +604,23 @@ impl Coordinator {
         self.emit_all(findings);
     }
 
-    fn emit_all(&mut self, entries: impl IntoIterator<Item = impl Into<Event>>) {
-        for entry in entries {
-            self.emit(entry);
+    fn emit_all(&mut self, events: impl IntoIterator<Item = impl Into<Event>>) {
+        for event in events {
+            self.emit(event);
         }
     }
 
-    fn emit(&mut self, entry: impl Into<Event>) {
-        let mut entry = entry.into();
-        if let Event::Found { finding } = entry {
-            entry = self.advice().adapt(self.with_replace_advice(finding.diagnosis)).into();
+    fn emit(&mut self, event: impl Into<Event>) {
+        let mut event = event.into();
+        if let Event::Found { finding } = event {
+            event = self.advice().adapt(self.with_replace_advice(finding.diagnosis)).into();
         }
 
         // A warning about the lock has to come before the run's last event.
-        self.update_lock(&entry);
+        self.update_lock(&event);
 
         let ms = u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let record = Record::new(ms, entry);
+        let record = Record::new(ms, event);
         self.state.apply(&record);
         let record = record.without_url_logins();
         debug_log::log_event(&record.event);

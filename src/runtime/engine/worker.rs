@@ -219,9 +219,9 @@ impl Worker {
         }
     }
 
-    fn emit(&self, entry: impl Into<Event>) {
+    fn emit(&self, event: impl Into<Event>) {
         // The channel closes only during shutdown.
-        let _ = self.reports.send(Message::Event(entry.into()));
+        let _ = self.reports.send(Message::Event(event.into()));
     }
 
     /// Connects to the node, if necessary. Returns the reason if that failed.

@@ -78,7 +78,7 @@ impl RunLog {
         )))
     }
 
-    /// Adds what has happened before the run. Each entry gets a millisecond of its own, at which a
+    /// Adds what has happened before the run. Each event gets a millisecond of its own, at which a
     /// replay can stop.
     #[must_use]
     pub fn with_preface(self, preface: Vec<Event>) -> Self {
@@ -104,8 +104,8 @@ impl RunLog {
         let event = self.restamp(event.clone());
         let was_full = self.bytes >= SOFT_LIMIT_BYTES;
         self.append(&event)?;
-        for entry in std::mem::take(&mut self.preface) {
-            self.append(&Record::new(self.last_ms, entry).without_url_logins())?;
+        for event in std::mem::take(&mut self.preface) {
+            self.append(&Record::new(self.last_ms, event).without_url_logins())?;
             self.last_ms += 1;
             self.offset_ms += 1;
         }

@@ -34,9 +34,7 @@ pub(crate) struct TaskRecord {
 
 impl TaskRecord {
     fn set_outcome(&mut self, outcome: &TaskOutcome, took_ms: u64) {
-        // A recheck after a change must not overwrite `Changed`.
-        let has_changed = matches!(self.outcome, Some((TaskOutcome::Changed, _)));
-        if !(has_changed && *outcome == TaskOutcome::Unchanged) {
+        if self.outcome.as_ref().is_none_or(|(earlier, _)| outcome.replaces(earlier)) {
             self.outcome = Some((outcome.clone(), took_ms));
         }
     }

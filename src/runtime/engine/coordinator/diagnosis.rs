@@ -35,9 +35,9 @@ impl Coordinator {
         is_collecting
     }
 
-    /// Whether `entry` is a worker's finding that an earlier one explains.
-    pub(super) fn is_explained(&self, entry: &Event) -> bool {
-        let Event::Found { finding } = entry else { return false };
+    /// Whether `event` is a worker's finding that an earlier one explains.
+    pub(super) fn is_explained(&self, event: &Event) -> bool {
+        let Event::Found { finding } = event else { return false };
         decide([finding.diagnosis.clone()], Occasion::Step { reported: &self.state.diagnoses() })
             .is_empty()
     }

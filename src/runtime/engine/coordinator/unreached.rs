@@ -14,13 +14,13 @@ use crate::{
 
 impl Coordinator {
     /// Emits an event from another thread, unless it has to wait for [`Self::report_unreached`].
-    pub(super) fn forward_or_hold(&mut self, entry: Event) {
-        match entry {
+    pub(super) fn forward_or_hold(&mut self, event: Event) {
+        match event {
             Event::Found { finding } if is_unanswered(&finding.diagnosis) => {
                 self.unreached.push(finding.diagnosis);
                 self.report_unreached();
             }
-            _ => self.forward_event(entry),
+            _ => self.forward_event(event),
         }
     }
 

@@ -160,7 +160,7 @@ impl RunProgress {
             tasks = tasks.into_iter().map(verify::after_member_list).collect();
         }
 
-        let planned = checklist_entry(node, step, mode, &tasks);
+        let planned = checklist_event(node, step, mode, &tasks);
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         if let Some(watch) = progress.manual_step_mut() {
             watch.tasks = Some(tasks);
@@ -210,7 +210,7 @@ impl RunProgress {
     }
 }
 
-fn checklist_entry(node: &MemberName, step: Step, mode: ManualMode, tasks: &[Task]) -> Event {
+fn checklist_event(node: &MemberName, step: Step, mode: ManualMode, tasks: &[Task]) -> Event {
     let commands =
         tasks.iter().filter_map(|task| Some((task.id.name.clone(), task.command.clone()?)));
     let (commands, tasks) = (commands.collect(), tasks.iter().map(Task::plan).collect());

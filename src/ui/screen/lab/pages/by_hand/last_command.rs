@@ -63,11 +63,11 @@ impl ByHand {
     }
 
     fn record_mistake(&self, found: &Diagnosis) -> Effect {
-        let mut entries = vec![Event::ShellMistake { finding: Box::new(found.finding()) }];
+        let mut events = vec![Event::ShellMistake { finding: Box::new(found.finding()) }];
         if let (Some(node), Some(step)) = (self.node.clone(), self.step()) {
-            entries.extend(handout::diagnosed_mistake(&node, step, found).map(Event::from));
+            events.extend(handout::diagnosed_mistake(&node, step, found).map(Event::from));
         }
-        Effect::Send(RunCommand::Record(entries))
+        Effect::Send(RunCommand::Record(events))
     }
 
     pub(super) fn shell_diagnosis(&self, cx: &Context) -> Option<Diagnosis> {
