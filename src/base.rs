@@ -8,6 +8,7 @@ pub(crate) mod columns;
 pub(crate) mod file_set;
 #[expect(clippy::disallowed_methods, reason = "reads files")]
 pub(crate) mod input_file;
+pub(crate) mod lenient;
 pub mod numeric_name;
 #[expect(clippy::disallowed_methods, reason = "spawns threads")]
 pub mod parallel;

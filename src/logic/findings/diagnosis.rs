@@ -9,6 +9,7 @@ use super::{
     placeholder, values,
 };
 use crate::{
+    base::lenient,
     cluster::MemberName,
     logic::findings::{Finding, Severity},
 };
@@ -49,7 +50,8 @@ pub struct Diagnosis {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remedy_key: Option<String>,
     /// The fixes that the remedy names. [`Self::fixes`] has those that are known to help.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, deserialize_with = "lenient::or_default")]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub named_fixes: Vec<Fix>,
     /// A fault whose remedy is a part of this one's.
     #[serde(skip)]

@@ -7,6 +7,7 @@ use serde::{
 
 use super::syllabus::Syllabus;
 use crate::{
+    base::lenient,
     cluster::{ClusterId, ClusterName, MemberName, MemberPlan, Token},
     logic::{script::Step, steps::OperationKind},
 };
@@ -37,6 +38,8 @@ pub struct RunStarted {
     pub steps: Vec<Step>,
     /// The wrapper around every script that runs on a node.
     pub frame: String,
+    /// An operation of a newer version is shown like an ordinary `up`.
+    #[serde(deserialize_with = "lenient::or_default")]
     pub operation: OperationKind,
     /// etcd comes from an upstream release, not from the distribution's package.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

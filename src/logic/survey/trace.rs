@@ -33,11 +33,15 @@ pub enum Trace {
     Other {
         text: String,
     },
+    /// From a newer version.
+    #[serde(other)]
+    Unknown,
 }
 
 impl fmt::Display for Trace {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::Unknown => f.write_str("something else"),
             Self::Exam => f.write_str("an exam"),
             Self::Installed { version } => write!(f, "etcd {version} installed"),
             Self::Process => f.write_str("etcd is running"),

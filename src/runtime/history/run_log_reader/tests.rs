@@ -145,6 +145,22 @@ fn a_newer_format_is_reported_and_still_read() {
 }
 
 #[test]
+fn a_value_of_a_newer_version_leaves_its_event_intact() {
+    let refusal = include_str!("../../../../tests/fixtures/screens/foreign-data.ndjson");
+    let whole = replay_until(refusal, u64::MAX);
+    for (known, newer) in [
+        (r#""operation":"apply""#, r#""operation":"dance""#),
+        (r#""kind":"move_aside""#, r#""kind":"dance""#),
+        (r#""traces":[]"#, r#""traces":[{"kind":"dance"}]"#),
+    ] {
+        assert!(refusal.contains(known), "{known}");
+        let reader = open_log(refusal.replace(known, newer).as_bytes()).unwrap();
+        assert_eq!(reader.notes(), [""; 0], "{known}");
+        assert!(reader.state_at(u64::MAX).findings[0].reads_like(&whole.findings[0]));
+    }
+}
+
+#[test]
 fn appended_events_are_picked_up() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let first = HEALTHY.find('\n').unwrap() + 1;
