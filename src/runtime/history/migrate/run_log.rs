@@ -18,9 +18,6 @@ use crate::{
     logic::{record::Record, script::Transition},
 };
 
-/// The events that are the same in both formats, and that no conversion depends on.
-const UNCHANGED: [&str; 6] = ["output", "probed", "connecting", "connected", "waiting", "lost"];
-
 /// Follows a log from its first line. A copy continues from the same place, so a reader can seek.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Migration {
@@ -48,11 +45,7 @@ struct OldRecord {
 impl Migration {
     /// Returns `None` if the line needs no conversion, or cannot be read.
     pub(crate) fn convert(&mut self, line: &[u8]) -> Option<Vec<Record>> {
-        let is_unchanged = |name: &str| match self.run {
-            Some(_) => UNCHANGED.contains(&name),
-            None => name != "run_started",
-        };
-        if event_name(line).is_some_and(is_unchanged) {
+        if self.is_unchanged(line) == Some(true) {
             return None;
         }
 
@@ -67,13 +60,29 @@ impl Migration {
         let run = self.run.as_mut()?;
         run.convert(old).or_else(|| run.convert(OldRecord { detail: Value::Null, ..parse()? }))
     }
+
+    /// Saves parsing most lines twice. `None` unless the line has quorate's exact layout.
+    fn is_unchanged(&self, line: &[u8]) -> Option<bool> {
+        let after_time = line.get(memchr::memchr(b',', line)?..)?;
+        let name = until_quote(after_time.strip_prefix(br#","event":{"is":""#)?)?;
+        let Some(run) = &self.run else { return Some(name != "run_started") };
+        let after = |key: &[u8]| line.get(memchr::memmem::find(line, key)? + key.len()..);
+
+        Some(match name {
+            "output" | "probed" | "connecting" | "connected" | "waiting" | "lost" => true,
+            "step_started" | "step_ended" | "drill" => run.undetailed.is_none(),
+            "progress" => after(br#""detail":"#).is_none(),
+            "task_started" | "task_ended" => {
+                let task = until_quote(after(br#""task":""#)?)?;
+                transition_of(task).is_none() && !task.starts_with("drill.")
+            }
+            _ => false,
+        })
+    }
 }
 
-/// Saves parsing most lines twice. `None` unless the line has quorate's exact layout.
-fn event_name(line: &[u8]) -> Option<&str> {
-    let after_time = line.get(memchr::memchr(b',', line)?..)?;
-    let name = after_time.strip_prefix(br#","event":{"is":""#)?;
-    str::from_utf8(name.get(..memchr::memchr(b'"', name)?)?).ok()
+fn until_quote(bytes: &[u8]) -> Option<&str> {
+    str::from_utf8(bytes.get(..memchr::memchr(b'"', bytes)?)?).ok()
 }
 
 impl OldRun {
@@ -185,15 +194,24 @@ fn member_names(object: &Value) -> Vec<MemberName> {
 }
 
 /// Only a task's name told that it starts or stops a member.
-fn with_transition(event: Value) -> Vec<Value> {
-    let has_begun = event["is"] == "task_started";
-    let transition = match event["task"].as_str().unwrap_or_default() {
-        "start.started" | "start.start-new" if has_begun => Transition::Starting,
-        "configure.replace-data" | "configure.stop-old" | "configure.halt-new" if has_begun => {
-            Transition::Stopping
+fn transition_of(task: &str) -> Option<Transition> {
+    match task {
+        "start.started" | "start.start-new" => Some(Transition::Starting),
+        "configure.replace-data" | "configure.stop-old" | "configure.halt-new" => {
+            Some(Transition::Stopping)
         }
-        "reset.stopped" if event["outcome"]["kind"] == "changed" => Transition::Retired,
-        _ => return vec![event],
+        "reset.stopped" => Some(Transition::Retired),
+        _ => None,
+    }
+}
+
+fn with_transition(event: Value) -> Vec<Value> {
+    let is_due = |transition: &Transition| match transition {
+        Transition::Starting | Transition::Stopping => event["is"] == "task_started",
+        Transition::Retired => event["outcome"]["kind"] == "changed",
+    };
+    let Some(transition) = event["task"].as_str().and_then(transition_of).filter(is_due) else {
+        return vec![event];
     };
     let logged =
         json!({ "is": "member_transition", "node": event["node"], "transition": transition });

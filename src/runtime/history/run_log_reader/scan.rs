@@ -19,7 +19,7 @@ use crate::{
     runtime::history::{chapters::ChapterBuilder, migrate::run_log::Migration},
 };
 
-const EVENTS_PER_SNAPSHOT: usize = 4_000;
+const EVENTS_PER_SNAPSHOT: usize = 2_500;
 const MIN_GAP_MS: u64 = 1000;
 const MAX_LINES_BEFORE_START: u64 = 1000;
 const CHUNK_BYTES: usize = 1 << 20;
