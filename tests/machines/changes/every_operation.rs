@@ -100,7 +100,8 @@ fn check(lab: &Lab, kind: OperationKind, task: &str, command: &[&str]) {
         wait_until("promise 16: as many members run as before", || running() >= before.max(1));
     }
     if ended.code != 0 {
-        let advice = log.lines().last().and_then(|line| line.split_once("\"command\":\"quorate "));
+        let advice =
+            log.lines().last().and_then(|line| line.split_once("\"continue_with\":\"quorate "));
         let subcommand = advice.and_then(|(_, words)| words.split(' ').next()).expect("a command");
         let file = command
             .iter()
