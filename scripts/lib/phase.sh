@@ -31,7 +31,8 @@ run_phase() {
   exec 4>&1
 
   # Before the traps, with which a subshell that has only just started could swallow the signal that ends it.
-  show_progress &
+  # That signal misses the programs that the subshell is waiting for, which would complain that the log is gone.
+  show_progress 2>/dev/null &
   progress=$!
   trap 'end_progress; rm -f "$log"; exit 130' INT TERM HUP
   status=$({ { ("$@") </dev/null 2>"$log" 3>&- 4>&-; echo $? >&3; } | print_lines >&4; } 3>&1)

@@ -50,6 +50,20 @@ fn each_phase_has_one_line_with_its_time_and_leaves_no_log() {
 }
 
 #[test]
+fn a_phase_that_ends_while_its_progress_is_read_prints_no_error() {
+    let late_tail = r#"if [ "$1" = -c ]; then
+            : >~/reading
+            while [ -e "$3" ]; do /bin/sleep 0.02; done
+        fi
+        exec /usr/bin/tail "$@""#;
+    let ends_meanwhile = "until [ -e ~/reading ]; do /bin/sleep 0.02; done";
+    let computer = talkative_computer(&[("tail", late_tail)], ends_meanwhile);
+    let output = computer.output_of("scripts/try demo");
+
+    assert!(output.contains("Built quorate in ") && !output.contains("quorate-log"), "{output}");
+}
+
+#[test]
 fn a_failure_prints_the_end_of_its_log_and_keeps_the_exit_code() {
     let error = r"printf 'Building [=> ]\r\033[31merror\033[0m: no linker\n' >&2; exit 101";
     let computer = talkative_computer(&[], error);
