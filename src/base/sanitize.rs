@@ -6,6 +6,9 @@
 
 mod encoding;
 
+use std::iter;
+
+use encoding_rs::Encoding;
 use itertools::Itertools;
 use serde_json::Value;
 
@@ -28,7 +31,7 @@ pub fn line(bytes: &[u8]) -> String {
         match c {
             '\t' => {
                 let width = TAB_WIDTH - column % TAB_WIDTH;
-                clean.extend(std::iter::repeat_n(' ', width));
+                clean.extend(iter::repeat_n(' ', width));
                 column += width;
             }
             c if c.is_control() || is_invisible(c) => {}
@@ -96,16 +99,32 @@ pub fn json_response(value: Value) -> Value {
 
 /// Whether raw JSON might need sanitizing. Most does not, so callers can skip walking the value.
 pub fn may_need_sanitizing(json: &[u8]) -> bool {
-    let mut escapes = memchr::memchr_iter(b'\\', json).filter_map(|at| json.get(at + 1));
-    if escapes.any(|letter| matches!(letter, b'u' | b'b' | b'f' | b'r')) {
-        return true;
-    }
-
     // JSON allows no ASCII control character without an escape, except DEL.
-    if json.is_ascii() {
-        return json.contains(&0x7f);
+    has_unsafe_escape(json)
+        || memchr::memchr(0x7f, json).is_some()
+        || str::from_utf8(json).map_or(true, |text| non_ascii_chars(text).any(is_unsafe))
+}
+
+fn has_unsafe_escape(mut json: &[u8]) -> bool {
+    while let Some(at) = memchr::memchr(b'\\', json) {
+        let Some([_, letter, rest @ ..]) = json.get(at..) else { break };
+        if matches!(letter, b'u' | b'b' | b'f' | b'r') {
+            return true;
+        }
+        // The letter can be a second backslash, which begins no escape.
+        json = rest;
     }
-    str::from_utf8(json).map_or(true, |text| text.contains(is_unsafe))
+    false
+}
+
+/// Quicker than a filter: a logged script has thousands of ASCII characters for each other one.
+fn non_ascii_chars(mut text: &str) -> impl Iterator<Item = char> {
+    iter::from_fn(move || {
+        let mut chars = text.get(Encoding::ascii_valid_up_to(text.as_bytes())..)?.chars();
+        let next = chars.next();
+        text = chars.as_str();
+        next
+    })
 }
 
 /// Whether `c` has zero width, reorders text or breaks lines (Unicode bidi and format controls).
@@ -156,6 +175,9 @@ mod tests {
         let clean = json(serde_json::from_str(dirty).unwrap());
         let want = r#"{"a":["x",7,null],"b":"one\n\ttwo","c":"one\n        two"}"#;
         assert_eq!(clean, serde_json::from_str::<Value>(want).unwrap());
+        assert!(!may_need_sanitizing(r#""✓ tr -d '\\r' ✓""#.as_bytes()));
+        assert!(may_need_sanitizing(br#""a backslash \\\r""#));
+        assert!(may_need_sanitizing("\"✓ then \u{202e}\"".as_bytes()));
         assert!(!may_need_sanitizing(br#"{"a":"one\n\ttwo \"three\""}"#));
     }
 
@@ -172,7 +194,7 @@ mod tests {
     proptest! {
         #[test]
         fn json_with_an_unsafe_character_is_never_skipped(
-            string in "[a✓\\\\\n\r\u{8}\u{c}\u{1b}\u{7f}\u{9b}\u{202e}]{0,3}",
+            string in "[ar✓\\\\\n\r\u{8}\u{c}\u{1b}\u{7f}\u{9b}\u{202e}]{0,3}",
         ) {
             let raw = serde_json::to_vec(&string).unwrap();
             prop_assert_eq!(may_need_sanitizing(&raw), text(&string) != string);

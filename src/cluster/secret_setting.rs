@@ -31,8 +31,8 @@ pub(crate) fn stand_in(name: &str, value: &str) -> String {
 
 /// Hides each value that `text` assigns to a secret flag or variable. JSON stays valid.
 pub(super) fn hide(text: &str) -> Cow<'_, str> {
-    let assignments =
-        text.rmatch_indices(['=', ':']).filter_map(|(at, _)| assigned_value(text, at));
+    let signs = memchr::memchr2_iter(b'=', b':', text.as_bytes()).rev();
+    let assignments = signs.filter_map(|sign| assigned_value(text, sign));
     let mut shown = Cow::Borrowed(text);
     let mut unchanged_end = text.len();
     for Range { start, end } in assignments {
