@@ -38,9 +38,8 @@ pub(super) fn records(line: &[u8], migration: &mut Migration) -> Vec<Record> {
     } else {
         line
     };
-    // A mirror's password stays hidden, whoever has written the log.
-    let hidden =
-        memchr::memchr(b'@', line).and_then(|_| str::from_utf8(line).ok()).map(url_login::hide);
+    // The password of a mirror or a setting stays hidden, whoever has written the log.
+    let hidden = str::from_utf8(line).ok().map(url_login::hide);
     let line = hidden.as_deref().map_or(line, str::as_bytes);
 
     let as_unknown = || {

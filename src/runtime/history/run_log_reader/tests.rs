@@ -277,3 +277,24 @@ proptest! {
         }
     }
 }
+
+/// Releases up to 0.9 have logged both kinds.
+#[test]
+fn promise_6_a_log_is_read_without_its_passwords() {
+    let old = include_str!("../../../../tests/fixtures/0.9/operator/restart.ndjson");
+    for (logged, shown) in [
+        ("from http://jo:pw@mirror", "from http://…@mirror"),
+        ("is: ETCD_DISCOVERY_PASSWORD=pw", "is: ETCD_DISCOVERY_PASSWORD=…"),
+        ("is: ETCD_INITIAL_CLUSTER_TOKEN=db", "is: ETCD_INITIAL_CLUSTER_TOKEN=db"),
+    ] {
+        let probed = |text: &str| Event::Probed {
+            node: "icc-etcd-1".parse().unwrap(),
+            task: TaskId::new(Step::Configure, "settings"),
+            passed: false,
+            differences: vec![text.to_owned()],
+        };
+        let start = old.lines().next().unwrap();
+        let log = format!("{start}\n{}", write(&[Record::new(1, probed(logged))]));
+        assert_eq!(parse_log(&log)[1].event, probed(shown));
+    }
+}
