@@ -81,6 +81,7 @@ impl RunView {
                 self.setup_scripts.clone_from(tasks);
                 self.setup_commands.clone_from(commands);
             }
+            // A file without a version also gets a release, if the cluster already runs one.
             Event::Planned { step: Step::Install, tasks, .. } => {
                 self.installs_release |= tasks.iter().any(|task| task.id.name == task_name::UNPACK);
             }
@@ -135,6 +136,7 @@ impl RunView {
 
     fn add_finding(&mut self, finding: &Finding) {
         if finding.id == FindingId::RestoreLosesWrites {
+            // Every restore has this finding, even one whose first event names no operation.
             self.operation = OperationKind::Restore;
             // A successful restore resolves the finding, and still names the revision.
             self.snapshot_revision =

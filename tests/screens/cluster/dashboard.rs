@@ -10,9 +10,13 @@ mod scene;
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::MemberId,
-    logic::steps::backup::status::{BackupEntry, BackupStatus},
+    logic::{
+        record::{Event, Record, RunOutcome},
+        steps::backup::status::{BackupEntry, BackupStatus},
+    },
+    ui::export::frames::{RenderOptions, render_still},
     ui::screen::{
-        Appearance, Effect, Job, JobResult, Model, PageId,
+        Appearance, Effect, Job, JobResult, Model, PageId, RunCommand,
         cluster::{
             ClusterJob, ClusterResult,
             live::{backups::BackupReport, repair_options::RepairOptions, vitals::MAX_SAMPLES},
@@ -21,9 +25,13 @@ use quorate::{
         status_line,
     },
 };
+use ratatui::buffer::Cell;
 
 use self::scene::{LONG, SHORT, Scene};
-use crate::{AGREES, draw, key, model_at, shared::sweep::sweep, snapshot, ui_text};
+use super::live::status;
+use crate::{
+    AGREES, HEALTHY, draw, key, model_at, records, shared::sweep::sweep, snapshot, ui_text,
+};
 
 const CAN_REPAIR: RepairOptions =
     RepairOptions { can_repair: true, findings: Vec::new(), error: None };
@@ -267,6 +275,40 @@ fn repair_is_offered_only_if_the_planner_has_a_change() {
     assert_shows(&scene.model, &["▸ Repair", "Start etcd on both."], &[]);
     assert!(starts_check(&scene.poll("++++w")));
     assert_shows(&scene.model, &[], &["Repair"]);
+}
+
+#[test]
+fn the_offer_of_a_repair_is_logged_once_so_that_a_recording_shows_it() {
+    let checked = |scene: &mut Scene, options| {
+        scene.finish(JobResult::Cluster(ClusterResult::RepairChecked(options)))
+    };
+    let mut scene = Scene::new(5, SHORT);
+    scene.poll("++++x");
+    assert!(checked(&mut scene, RepairOptions::default()).is_empty());
+
+    scene.poll("+++xx");
+    let effects = checked(&mut scene, CAN_REPAIR);
+    let [Effect::Send(RunCommand::Record(events))] = &effects[..] else { panic!("no record") };
+    assert_eq!(events, &[Event::RepairOffered]);
+    scene.model.run.apply(&Record::new(0, Event::RepairOffered));
+    assert!(checked(&mut scene, CAN_REPAIR).is_empty());
+
+    let mut log: Vec<_> = records(HEALTHY).collect();
+    let end = log.pop().expect("the run's end");
+    let (ended, continue_with) = (RunOutcome::Succeeded, None);
+    log.push(Record::new(
+        end.ms,
+        Event::Judged { ended, continue_with, has_proved_data_equal: true },
+    ));
+    let mut picture_after = |event| {
+        log.push(Record::new(end.ms, event));
+        let picture = render_still(&log, end.ms, &RenderOptions::default());
+        picture.content.iter().map(Cell::symbol).collect::<String>()
+    };
+    let degraded = picture_after(Event::StatusPolled(status(&model_at(HEALTHY, u64::MAX), &[3])));
+    assert!(degraded.contains("DEGRADED") && !degraded.contains("Repair"), "{degraded}");
+    let offered = picture_after(Event::RepairOffered);
+    assert!(offered.contains("Repair"), "{offered}");
 }
 
 #[test]
