@@ -6,15 +6,20 @@ use super::{Result, process::quorate, session::isolation, table::Row};
 
 const LOGS: usize = 1000;
 /// A rolling restart of the cluster `db`.
-const LOG: &str = include_str!("../../tests/fixtures/0.9/operator/restart.ndjson");
+pub(super) const LOG: &str = include_str!("../../tests/fixtures/0.9/operator/restart.ndjson");
 
-pub(super) fn measure(work_dir: &Path) -> Result<Row> {
-    let state = tempfile::tempdir_in(work_dir)?;
-    let runs = state.path().join("runs/db");
+pub(super) fn write_logs(state: &Path) -> Result<()> {
+    let runs = state.join("runs/db");
     fs::create_dir_all(&runs)?;
     for number in 0..LOGS {
         fs::write(runs.join(format!("20270101T{number:06}Z.ndjson")), LOG)?;
     }
+    Ok(())
+}
+
+pub(super) fn measure(work_dir: &Path) -> Result<Row> {
+    let state = tempfile::tempdir_in(work_dir)?;
+    write_logs(state.path())?;
 
     let mut time = Command::new("/usr/bin/time");
     time.envs(isolation::variables(state.path()));

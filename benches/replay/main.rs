@@ -2,10 +2,12 @@
 //!
 //! `cargo bench --bench replay` prints a table. With `-- --assert`, it fails if a limit is
 //! exceeded. Two logs of a million events are generated from the demo run: one repeats its output,
-//! the other all its steps. `QUORATE` overrides the binary.
+//! the other all its steps. `QUORATE` overrides the binary, and `QUORATE_BASELINE` adds a comparison
+//! with that older build.
 #![expect(clippy::print_stdout, reason = "the results go to stdout")]
 #![expect(clippy::print_stderr, reason = "progress goes to stderr")]
 
+mod baseline;
 mod history;
 mod long;
 #[path = "../terminal/process.rs"]
@@ -17,7 +19,7 @@ mod session;
 #[path = "../terminal/table.rs"]
 mod table;
 
-use std::{error::Error, fs, path::Path, time::Instant};
+use std::{env, error::Error, fs, path::Path, time::Instant};
 
 use quorate::runtime::history::run_log_reader::RunLogReader;
 
@@ -38,6 +40,9 @@ fn main() -> Result<()> {
     let work_dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("replay");
     fs::create_dir_all(&work_dir)?;
     let mut rows = vec![demo(), history::measure(&work_dir)?];
+    if let Some(older) = env::var_os("QUORATE_BASELINE") {
+        rows.extend(baseline::measure(Path::new(&older), &work_dir)?);
+    }
     for shape in [Shape::Output, Shape::Changes] {
         let file = work_dir.join(format!("{shape:?}.ndjson"));
         eprintln!("a log that {shape:?}");
