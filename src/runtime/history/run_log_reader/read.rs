@@ -38,7 +38,7 @@ pub(super) fn records(line: &[u8], migration: &mut Migration) -> Vec<Record> {
     } else {
         line
     };
-    // The password of a mirror or a setting stays hidden, whoever has written the log.
+    // A log from an older version can contain a mirror's or a setting's password.
     let hidden = str::from_utf8(line).ok().map(url_login::hide);
     let line = hidden.as_deref().map_or(line, str::as_bytes);
 

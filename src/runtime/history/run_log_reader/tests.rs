@@ -278,7 +278,7 @@ proptest! {
     }
 }
 
-/// Releases up to 0.9 have logged both kinds.
+/// Older versions logged the passwords of mirrors and settings.
 #[test]
 fn promise_6_a_log_is_read_without_its_passwords() {
     let old = include_str!("../../../../tests/fixtures/0.9/operator/restart.ndjson");
