@@ -147,7 +147,8 @@ pub fn public_file(
     facts: &Facts,
 ) -> Task {
     let expected = ExpectedFile::public(path, content);
-    let change = write_atomically(path, "root:root", "0644", facts, |temp| cat(content, temp));
+    let write = write_atomically(path, "root:root", "0644", facts, |temp| cat(content, temp));
+    let change = expected.open_if_same(facts).include(write);
     Task::new(step, name, title, expected.probe().build(), change.build())
         .with_command(copy_command(path, "0644"))
         .with_undo(move_aside::rename(path))

@@ -50,11 +50,24 @@ impl<'a> ExpectedFile<'a> {
     /// Whether [`Self::probe`] would have passed at the time of the survey.
     pub(crate) fn is_in(&self, facts: &Facts) -> bool {
         let others = facts.file_modes.get(self.path).map(|mode| mode & 0o007);
-        facts.files.get(self.path).is_some_and(|sum| sum == self.digest.as_str())
+        self.has_content(facts)
             && matches!(
                 (self.access, others),
                 (Access::Private, Some(0)) | (Access::WorldReadable, Some(4..))
             )
+    }
+
+    fn has_content(&self, facts: &Facts) -> bool {
+        facts.files.get(self.path).is_some_and(|sum| sum == self.digest.as_str())
+    }
+
+    /// Starts the script that writes a public file. It ends that script early if only the mode is wrong.
+    pub(crate) fn open_if_same(&self, facts: &Facts) -> ScriptBuilder {
+        if self.is_in(facts) || !self.has_content(facts) {
+            return Script::builder();
+        }
+        let variables = Script::builder().var("file", self.path).var("sha256", &self.digest);
+        variables.include(include_str!("files/only_open.sh"))
     }
 }
 

@@ -279,7 +279,7 @@ pub fn differs(cluster: &Cluster, member: &Member, facts: &Facts, inputs: &NodeI
 
 /// Normalizes a value, so that spellings that mean the same to etcd compare equal. `compare.sh`
 /// does the same on the node.
-fn normalize(key: &str, value: &str) -> Vec<String> {
+pub(crate) fn normalize(key: &str, value: &str) -> Vec<String> {
     let value = match key {
         "ETCD_DATA_DIR" => value.trim_end_matches('/').to_owned(),
         "ETCD_LISTEN_CLIENT_URLS" => value.replace("/127.0.0.1:", "/localhost:"),
@@ -411,7 +411,7 @@ pub(crate) fn write_managed(node: &NodeContext<'_>, temp: &str) -> ScriptBuilder
 /// Returns a probe that exits with [`OUTDATED`] if the member could still bootstrap a new cluster.
 pub fn probe_joined(member: &Member) -> String {
     let variables = Script::builder().var("own_entry", own_entry(member)).var("outdated", OUTDATED);
-    variables.include(include_str!("env_file/probe_joined.sh")).into()
+    variables.include(READ_SETTINGS).include(include_str!("env_file/probe_joined.sh")).into()
 }
 
 /// Returns a script that records in the settings that the member has joined.
