@@ -33,7 +33,7 @@ use crate::{
         Connector, Vault,
         connector::ssh::SshConnector,
         evaluate,
-        status::{StatusReader, without_root::PendingReports},
+        status::{StatusReader, reports::PendingReports},
     },
 };
 
@@ -168,8 +168,9 @@ fn query_with_warning_days(
 
     let start_reports = |loaded: &LoadedCluster| {
         let script = NodeReport::script(&loaded.cluster, !vault.applications().is_empty());
-        (!is_switched_off)
-            .then(|| PendingReports::start(&loaded.cluster, &script, &(Arc::clone(&ssh) as _)))
+        (!is_switched_off).then(|| {
+            PendingReports::start(&loaded.cluster, &script, &(Arc::new(ssh.non_interactive()) as _))
+        })
     };
     let list_backups = |loaded: &LoadedCluster| {
         if depth == Depth::Screen { BackupStatus::default() } else { backups::status(loaded, &ssh) }
@@ -217,7 +218,6 @@ fn query_with_warning_days(
         loaded,
         vault: &vault,
         status: &status,
-        reader: Arc::new(reader),
         served: &served,
         reports: &reports,
         trust: &trust,

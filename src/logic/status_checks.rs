@@ -87,7 +87,7 @@ impl Observed<'_> {
 
         let mut all = self.status.findings();
         if self.is_managed {
-            all.extend(next_start::findings(self, drift.age));
+            all.extend(next_start::findings(self, &drift));
         } else {
             all = all.into_iter().map(before_takeover).collect();
         }
@@ -126,44 +126,31 @@ impl Observed<'_> {
             report.is_some_and(|report| !report.history.is_read_as_root() && test(report))
         };
 
-        add("the settings and the firewall, which need an SSH login without a prompt", &|report| {
+        add("the files and the firewall, which need an SSH login without a prompt", &|report| {
             report.is_none()
         });
         add("the settings, which this user cannot read", &|report| {
             without_root(report, |report| !report.files.has_readable_settings())
         });
-        add("the firewall's rules, which need sudo without a prompt", &|report| {
+        add("the firewall's rules, which only root can read", &|report| {
             without_root(report, |report| report.client_port.filtered_by.is_some())
         });
         add(
-            "which folder has made the last change, which needs sudo until the next one",
+            "which folder has made the last change, which only root can read until the next one",
             &|report| without_root(report, |report| report.history.last_run == Answer::Unknown),
         );
-        add("whether etcd has restarted since its settings changed, which needs root", &|report| {
-            without_root(report, |_| true)
-        });
+
+        let of_start = self
+            .reports_of_running_members()
+            .filter_map(|(node, report)| Some((next_start::unchecked(self, node, report)?, node)));
+        for (what, nodes) in of_start.into_group_map().into_iter().sorted() {
+            sentences.push(format!("Not checked on {}: {what}.", list(&nodes)));
+        }
         sentences
     }
 
     fn reports_of_running_members(&self) -> impl Iterator<Item = (&MemberName, &NodeReport)> {
         self.status.answers().filter_map(|seen| self.reports.get_key_value(&seen.node))
-    }
-
-    /// Whether `findings` could change if the folder turned out to be older than the cluster.
-    pub fn depends_on_folder_age<'f>(
-        &self,
-        mut findings: impl Iterator<Item = &'f Diagnosis>,
-    ) -> bool {
-        let ids = [FindingId::OlderFolder, FindingId::DistributionUpgrade];
-        self.has_new_id()
-            || findings.any(|found| {
-                found.fixes().contains(&Fix::Up) || ids.iter().any(|id| found.id() == *id)
-            })
-    }
-
-    /// Whether a connected application depends on the nodes' client ports.
-    pub fn has_clients(applications: &[ClientStatus]) -> bool {
-        applications.iter().any(|application| application.expires_unix.is_some())
     }
 
     /// Whether the members have another cluster ID than `cluster.lock`.

@@ -75,6 +75,7 @@ mod health {
     pub(crate) mod node_diff;
     pub(crate) mod open_page;
     pub(crate) mod reach;
+    pub(crate) mod start_needs;
     pub(crate) mod status;
     pub(crate) mod strain;
     pub(crate) mod writes;

@@ -565,6 +565,8 @@ fn health() -> Vec<Test> {
         reach::ufw_firewalld_and_no_firewall_make_a_healthy_cluster => with_both_firewalls(3),
         reach::a_machine_that_answers_nothing_is_reported_before_ssh_gives_up => cluster(3),
         reach::a_schedule_behind_a_sudo_password_is_seen_or_reported => cluster(3),
+        start_needs::status_warns_before_each_restart_that_fails_with_a_package => cluster(3),
+        start_needs::status_warns_before_each_restart_that_fails_with_a_release => cluster(3).etcd(VERSION),
         status::a_firewall_authentication_or_a_disabled_gateway_is_no_outage => cluster(3).etcd(VERSION),
         status::the_json_has_every_field_that_older_releases_printed => cluster(3).gate(),
         status::a_restart_of_all_members_is_named => cluster(3),

@@ -1,6 +1,6 @@
 //! Completes the facts about a cluster and its folder, and hands them to the checks of `status`.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc};
 
 use super::Trust;
 use crate::{
@@ -11,24 +11,19 @@ use crate::{
         reconcile::folder_age::{FolderAge, FolderVersion},
         status::{Health, MemberStatus, NoAnswerKind, Status},
         status_checks::{
-            CheckResults, Observed, advise_newer_folder, node_report::NodeReport, records::Records,
+            CheckResults, Observed, advise_newer_folder, node_report::NodeReport,
             served::ServedCertificates,
         },
         steps::backup::status::BackupStatus,
     },
     pki::extra_names,
-    runtime::engine::{Vault, status::StatusReader},
+    runtime::engine::Vault,
 };
-
-/// The longest wait for sudo and a second report.
-const ROOT_WAIT: Duration = Duration::from_secs(5);
 
 pub(super) struct Evidence<'a> {
     pub loaded: &'a LoadedCluster,
     pub vault: &'a Arc<Vault>,
     pub status: &'a Status,
-    /// Never prompts.
-    pub reader: Arc<StatusReader>,
     pub served: &'a ServedCertificates,
     pub reports: &'a BTreeMap<MemberName, NodeReport>,
     pub trust: &'a Trust,
@@ -47,17 +42,7 @@ impl Evidence<'_> {
         let Self { loaded, vault, trust, now_unix, warning_days, .. } = *self;
         let folder = vault.folder_version();
 
-        // sudo is used only for the firewall's rules, or if something differs that no public record explains.
         let observed = self.observed(&folder);
-        let first = observed.detect().findings;
-        let so_far = first.iter().chain(&of_members).chain(&backups.warnings);
-        let needs_age = observed.depends_on_folder_age(so_far);
-        let reports = self.reports_as_root(|report| {
-            Observed::has_clients(vault.applications())
-                || (needs_age && Records::needs_root(&folder, &report.history))
-        });
-
-        let observed = Observed { reports: &reports, ..observed };
         let CheckResults { findings, age } = observed.detect();
         let mut all = [trust.local_faults.clone(), of_members, findings].concat();
         all.extend(client_expiry::warnings(loaded, now_unix, warning_days));
@@ -134,25 +119,5 @@ impl Evidence<'_> {
                 self.loaded.argument()
             )
         })
-    }
-
-    /// All reports, with those that `needs_root` selects read again where sudo works without a prompt.
-    fn reports_as_root(
-        &self,
-        needs_root: impl Fn(&NodeReport) -> bool,
-    ) -> BTreeMap<MemberName, NodeReport> {
-        let is_asked = |member: &MemberStatus| {
-            let mut own = self.reports.iter().filter(|(node, _)| node.as_str() == member.name);
-            own.any(|(_, report)| !report.history.is_read_as_root() && needs_root(report))
-        };
-        let script =
-            NodeReport::script(&self.loaded.cluster, !self.vault.applications().is_empty());
-
-        let mut reports = self.reports.clone();
-        for (node, output) in self.reader.read_all(self.status, &script, ROOT_WAIT, is_asked) {
-            let report = NodeReport::parse(&node, &output);
-            reports.insert(node, report);
-        }
-        reports
     }
 }

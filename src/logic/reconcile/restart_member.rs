@@ -31,6 +31,10 @@ use crate::{
 /// The script has its own timeouts, which grow with the database.
 const TIMEOUT: Duration = Duration::from_hours(1);
 
+/// The two values of [`election_setting`].
+pub(crate) const PRE_VOTE: &str = "ETCD_PRE_VOTE=true";
+pub(crate) const NO_TICK_ADVANCE: &str = "ETCD_INITIAL_ELECTION_TICK_ADVANCE=false";
+
 /// Defines the shell functions `stop` and `start`.
 pub(super) const UNIT_FUNCTIONS: &str = include_str!("restart_member/unit.sh");
 
@@ -206,9 +210,9 @@ fn election_setting(assignment: &Assignment, facts: &Facts) -> Option<&'static s
     if assignment.kind == ChangeKind::TakeOver || version.has(Feature::PreVoteByDefault) {
         None
     } else if version.has(Feature::PreVote) {
-        Some("ETCD_PRE_VOTE=true")
+        Some(PRE_VOTE)
     } else if version.has(Feature::ElectionTickFlag) {
-        Some("ETCD_INITIAL_ELECTION_TICK_ADVANCE=false")
+        Some(NO_TICK_ADVANCE)
     } else {
         None
     }

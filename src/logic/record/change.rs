@@ -98,8 +98,6 @@ pub enum Subject {
     RootUserCertificate,
     /// The client certificate that a node uses if clients have a separate CA, by its SHA-256.
     OperatorCertificate,
-    /// The running etcd has other settings than its node's settings file.
-    Process,
     /// The old value names the unit that a takeover stops.
     OldUnit,
     /// The old value names the data that a move to TLS renames.
@@ -253,7 +251,6 @@ impl Difference {
             Subject::ClientAddress => write!(f, "client_address {old} → {new}"),
             Subject::RootUserCertificate => f.write_str("writes the root user's certificate"),
             Subject::OperatorCertificate => f.write_str("writes the operator's certificate"),
-            Subject::Process => f.write_str("restarts etcd with its settings file"),
             Subject::OldUnit => write!(f, "stops {old}"),
             Subject::OldData => write!(f, "renames the data in {old}"),
             Subject::Member if self.new.is_none() => write!(f, "removes {old}"),

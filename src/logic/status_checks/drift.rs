@@ -48,16 +48,8 @@ impl<'a> Drift<'a> {
         for difference in differences {
             let is_everywhere = difference.subject == Subject::ClientAddress
                 || difference.only_on.len() >= observed.reports_of_running_members().count();
-            for node in
-                difference.only_on.iter().filter(|node| !is_refused(observed, node, &difference))
-            {
-                let origin = match difference.subject {
-                    // A run restarts what it changes.
-                    Subject::Process if folder.is_applied() || is_older == Some(true) => {
-                        Origin::Hand
-                    }
-                    _ => records.origin(node, &difference, is_older, is_everywhere),
-                };
+            for node in &difference.only_on {
+                let origin = records.origin(node, &difference, is_older, is_everywhere);
                 all.push((node.clone(), difference.clone(), origin));
             }
         }
@@ -77,18 +69,12 @@ impl<'a> Drift<'a> {
     /// The differences that no newer folder explains.
     pub(super) fn warning(&self) -> Option<Diagnosis> {
         let unexplained = || self.all.iter().filter(|(.., origin)| *origin != Origin::NewerFolder);
-        let has_other_setting = |node| {
-            unexplained().any(|(on, found, _)| {
-                on == node && matches!(found.subject, Subject::Setting { .. })
-            })
-        };
 
         // An older folder's value is no guide for the user, if the last run's is known.
         let (mut from_file, mut from_run) = (Vec::new(), Vec::new());
         for (node, difference, _) in unexplained() {
             let difference = Difference { only_on: vec![node.clone()], ..difference.clone() };
             match self.records.recorded(node, &difference.subject) {
-                _ if difference.subject == Subject::Process && has_other_setting(node) => {}
                 recorded if self.age == FolderAge::Older && recorded != Answer::Unknown => {
                     let new = recorded.found().cloned();
                     merge_difference(&mut from_run, Difference { new, ..difference });
@@ -104,6 +90,15 @@ impl<'a> Drift<'a> {
         let is_own = unexplained().all(|(.., origin)| *origin == Origin::ThisFolder);
         let key = if is_own { Key::CHANGE_NOT_APPLIED } else { Key::CHANGE_NOT_APPLIED_NODE };
         (!nodes.is_empty()).then(|| found(key, None, values!(nodes = list(&nodes), what = what)))
+    }
+
+    /// Whether [`Self::warning`] has the value of this variable on `node`.
+    pub(super) fn reports_setting(&self, node: &MemberName, name: &str) -> bool {
+        self.all.iter().any(|(on, difference, origin)| {
+            let is_setting =
+                matches!(&difference.subject, Subject::Setting { flag } if variable(flag) == name);
+            on == node && is_setting && *origin != Origin::NewerFolder
+        })
     }
 
     /// What a newer folder has changed. `renewed` are the members with a newer certificate.
@@ -160,24 +155,11 @@ impl<'a> Drift<'a> {
             value.as_deref().map_or("not set".into(), |value| secret_setting::shown(name, value))
         });
         match subject {
-            Subject::Process => {
-                format!("the etcd on {nodes} has not restarted since its settings changed")
-            }
             Subject::RootUserCertificate | Subject::OperatorCertificate => {
                 format!("this folder's {} is not on {nodes}", name.trim_start_matches("the "))
             }
             _ => format!("{name} is {on_nodes} on {nodes}, and {wanted} {source}"),
         }
-    }
-}
-
-/// Whether etcd would not start with the node's side of the difference, which is a worse matter.
-fn is_refused(observed: &Observed<'_>, node: &MemberName, difference: &Difference) -> bool {
-    let Some(report) = observed.reports.get(node) else { return false };
-    match &difference.subject {
-        Subject::Setting { flag } => report.next_start.refused.contains(&variable(flag)),
-        Subject::Process => !report.next_start.refused.is_empty(),
-        _ => false,
     }
 }
 

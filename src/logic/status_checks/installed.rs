@@ -39,8 +39,6 @@ pub struct InstalledFiles {
     kept: BTreeSet<String>,
     /// The cluster's defaults, if the settings file records any.
     defaults: Option<Defaults>,
-    /// The process is known to run with other settings than the file has.
-    needs_restart: bool,
     /// The member's certificate as PEM; empty if it cannot be read.
     pub certificate: String,
 }
@@ -63,7 +61,6 @@ impl InstalledFiles {
             listed: values("listed").next().map(parse_key_list),
             kept: values("kept").flat_map(parse_key_list).collect(),
             defaults: values("defaults").next().map(Defaults::parse),
-            needs_restart: values("needs-restart").next().is_some(),
             certificate: values("pem ").flat_map(|line| [line, "\n"]).collect(),
         }
     }
@@ -79,9 +76,6 @@ impl InstalledFiles {
         let mut all = self.other_settings(etcd);
         if renamed.is_some_and(|renamed| self.other_settings(&renamed).is_empty()) {
             all.clear();
-        }
-        if self.needs_restart {
-            all.push(Difference::new(Subject::Process, None, None));
         }
 
         if let Some(dir) = self.values.settings.get(DATA_DIR)

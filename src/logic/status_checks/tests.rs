@@ -21,7 +21,10 @@ const WORKING: &[Row] = &[
     ("..nn ..nn", "a replaced member", |w| w.run(|file| file.members = vec![2, 3, 4])),
     ("..nn ..nn", "a moved application", |w| w.run(|file| file.clients = vec!["10.0.1.2"])),
     ("nnnn nnnn", "certificates from another tool", World::renew_elsewhere),
-    ("..nn ..nn", "a setting of the user's own", |w| w.edit(&[2], "log-level", "warn")),
+    ("..nn ..nn", "a setting of the user's own, and a restart", |w| {
+        w.edit(&[2], "log-level", "warn");
+        w.restart(&[2]);
+    }),
     ("..nn ..nn", "the team's own firewall rule", |w| w.replace_rules("10.0.1.0/24")),
     ("..nn ..nn", "a run that was killed before its last record", |w| {
         let before = w.node(3).record.clone();
@@ -38,13 +41,14 @@ const HARMED: &[Row] = &[
     ("WWWW WWWW", "the certificates expire", |w| w.days_left = 10),
     ("WWWW WWWW", "etcd is disabled at boot", |w| w.node(2).is_enabled = false),
     ("WWWW WWWW", "a setting is edited on one node", |w| w.edit(&[2], "max-wals", "9")),
-    ("W?W? W?W?", "an edit waits for a restart", |w| w.node(2).needs_restart = true),
+    ("WWWW WWWW", "etcd cannot read its CA", |w| w.node(2).ca_mode = "600"),
+    ("WWWW W?W?", "an edit waits for a restart", |w| w.edit(&[2], "max-txn-ops", "7d")),
+    ("W?W? W?W?", "the same after a reboot", |w| {
+        w.restart(&[2]);
+        w.edit(&[2], "max-txn-ops", "7d");
+    }),
     ("WWWW WWWW", "a change is not applied", |w| w.leave_unapplied("max-wals", "9")),
     ("WWWW W?W?", "a setting is edited on all nodes", |w| w.edit(&[1, 2, 3], "max-wals", "9")),
-    ("WWWW WWWW", "all nodes have a value that etcd refuses", |w| {
-        w.edit(&[1, 2, 3], "auto-compaction-retention", "7d");
-    }),
-    ("WWWW WWWW", "a setting of the user's own is refused", |w| w.edit(&[2], "max-txn-ops", "7d")),
     ("WWWW WWWW", "a member would start alone", |w| w.edit(&[2], "force-new-cluster", "true")),
     ("WWWW WWWW", "etcdctl has removed a member", |w| w.remove(&[3])),
     ("WWWW WWWW", "etcdctl has removed two of three", |w| w.remove(&[2, 3])),
@@ -118,8 +122,17 @@ fn one_cause_gives_one_finding_that_names_it() {
     let refused = |w: &mut World| w.edit(&[1, 2, 3], "auto-compaction-retention", "7d");
     assert_eq!(
         reported(Folder::Current, Login::Plain, refused),
-        ["will-not-start/in-file: etcd on n1, n2 and n3 will not start again: it refuses \
-          ETCD_AUTO_COMPACTION_RETENTION=7d."]
+        [
+            "change-not-applied/node: The cluster differs from its file: auto-compaction-retention is \
+          7d on the nodes, and 1h in the file."
+        ]
+    );
+    assert_eq!(
+        reported(Folder::Current, Login::Plain, |w| w.edit(&[1, 3], "log-level", "warn")),
+        [
+            "restart-pending: A restart is pending on n1 and n3: ETCD_LOG_LEVEL is now warn, and was \
+          not set at the start."
+        ]
     );
     assert_eq!(
         reported(Folder::Current, Login::Plain, |w| w.remove(&[3])),
@@ -160,9 +173,9 @@ fn an_older_folder_gets_the_last_runs_value_for_an_edit_and_a_short_note() {
 }
 
 #[test]
-fn an_edit_of_a_generated_setting_counts_only_against_a_record() {
+fn an_edit_of_a_generated_setting_needs_a_record_or_root() {
     let typo = |w: &mut World| w.edit(&[1, 2, 3], "cert-file", "/etc/etcd/kubernets.pem");
-    assert_eq!(cells(typo, mark), "WWWW ..nn");
+    assert_eq!(cells(typo, mark), "WWWW W.Wn");
 }
 
 #[test]

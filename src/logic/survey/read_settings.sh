@@ -1,9 +1,9 @@
-# read_settings FILE: prints its ETCD_ settings as systemd parses them.
+# read_settings FILE [NAME-PATTERN]: prints its ETCD_ settings as systemd parses them.
 read_settings() {
-  awk '
+  awk -v names="${2:-ETCD_[A-Z0-9_]+}" '
     { sub(/\r$/, ""); line = more $0; more = "" }
     sub(/\\$/, "", line) { more = line; next }
-    line ~ /^[ \t]*ETCD_[A-Z0-9_]+[ \t]*=/ {
+    line ~ ("^[ \t]*" names "[ \t]*=") {
       at = index(line, "=")
       key = substr(line, 1, at - 1); gsub(/[ \t]/, "", key)
       value = substr(line, at + 1); gsub(/^[ \t]+|[ \t]+$/, "", value)

@@ -4,9 +4,10 @@
 pub mod client_test;
 mod direct;
 mod older_folder;
+pub mod reports;
 mod route;
 mod tunnels;
-pub mod without_root;
+mod without_root;
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -124,3 +124,5 @@ on_members() { for number in 1 2 3; do on $number "$@"; done; }
 edit_settings() { on_members "sed -i '$1' /etc/default/etcd"; }
 
 member_id() { on 2 'bash -lc "etcdctl member list"' | grep "icc-etcd-$1" | cut -d , -f 1; }
+
+stays_at_0() { quorate status icc-etcd/ && monitor status; }

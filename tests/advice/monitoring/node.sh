@@ -12,3 +12,21 @@ enable_ufw() { ufw allow 22/tcp && ufw --force enable; }
 
 # delete_rule SOURCE
 delete_rule() { ufw --force delete "$(ufw status numbered | grep -F " $1 " | sed 's/^\[ *\([0-9]*\).*/\1/')"; }
+
+enable_other_unit() {
+  printf '%s\n' '[Service]' ExecStart=/bin/true '[Install]' WantedBy=multi-user.target >/etc/systemd/system/other.service
+  systemctl enable other
+}
+
+# upgrade_other_package VERSION: it has a unit beside etcd's, and replaces the shell that runs before etcd.
+upgrade_other_package() {
+  mkdir -p other/DEBIAN other/lib/systemd/system other/bin
+  printf '%s\n' 'Package: other' "Version: $1" 'Architecture: all' 'Replaces: dash' 'Maintainer: none' \
+    'Description: another package' >other/DEBIAN/control
+  printf '%s\n' '#!/bin/sh' 'systemctl daemon-reload' >other/DEBIAN/postinst
+  chmod +x other/DEBIAN/postinst
+  printf '%s\n' '[Service]' "ExecStart=/bin/sleep $1" >other/lib/systemd/system/another.service
+  cp /bin/dash other/bin/
+  dpkg-deb --build other other.deb
+  apt-get install --yes ./other.deb
+}

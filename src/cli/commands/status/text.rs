@@ -53,7 +53,8 @@ pub(super) fn details(report: &StatusReport, paint: Paint) -> String {
 
 /// What `--verbose` adds.
 pub(super) fn unchecked(report: &StatusReport) -> String {
-    let always = "Only `quorate check` compares the nodes' other files, such as etcd's unit.";
+    let always =
+        "Only `quorate check` compares the members' data, and every file with this folder.";
     let sentences = report.unchecked.iter().map(String::as_str).chain([always]);
     sentences.map(|sentence| format!("\n{sentence}\n")).collect()
 }

@@ -16,9 +16,11 @@ use crate::{
         connect::{client_status::ClientStatus, members_ca::MembersCa},
         findings::{Findings, Occasion, decide},
         reconcile::folder_age::{FolderVersion, LastRun},
+        script::layout::{APPLIED_RECORD, CA, ENV_FILE},
         status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Reach, Status},
         status_checks::{
             Observed, members,
+            next_start::tests::RunningNode,
             node_report::NodeReport,
             records::Records,
             served::{FolderCopy, ServedCertificate, ServedCertificates},
@@ -145,12 +147,16 @@ pub(super) struct Node {
     applied: File,
     /// The settings file, with any edits.
     settings: BTreeMap<&'static str, &'static str>,
+    /// Those that etcd has started with.
+    running: BTreeMap<&'static str, &'static str>,
     /// The firewall's lines about clients.
     rules: String,
     is_up: bool,
     pub record: Record,
     pub is_enabled: bool,
-    pub needs_restart: bool,
+    /// Whether etcd has started after the last run's record.
+    has_restarted: bool,
+    pub ca_mode: &'static str,
     pub free_kib: u64,
 }
 
@@ -160,11 +166,13 @@ impl Node {
         Self {
             applied: file.clone(),
             settings: file.settings.clone(),
+            running: file.settings.clone(),
             rules: file.clients.iter().copied().map(rule).collect(),
             is_up: true,
             record: Record::default(),
             is_enabled: true,
-            needs_restart: false,
+            has_restarted: false,
+            ca_mode: "644",
             free_kib: 15_000_000,
         }
     }
@@ -185,20 +193,35 @@ impl Node {
         format!("{settings}schedule {schedule}\nrelease {version}\n")
     }
 
-    /// The output of [`NodeReport::script`]. etcd refuses the value `7d`.
+    fn start(&self, login: Login) -> RunningNode {
+        let mut node = RunningNode::new(login == Login::Sudo);
+        let variables = |settings: &BTreeMap<&str, &str>| {
+            settings.iter().map(|(flag, value)| format!("{}={value}", variable(flag))).collect_vec()
+        };
+        node.settings.extend(variables(&self.settings));
+        node.running.extend(variables(&self.running));
+        node.file(CA).mode = self.ca_mode;
+        if self.settings != self.running {
+            node.write(ENV_FILE);
+        }
+        if !self.has_restarted {
+            node.write(APPLIED_RECORD);
+        }
+        node
+    }
+
+    /// The output of [`NodeReport::script`].
     fn report(&self, n: u8, login: Login) -> NodeReport {
         let listed = self.applied.settings.keys().map(|flag| variable(flag)).join(" ");
-        let refused = self.settings.iter().filter(|(_, value)| **value == "7d");
         let mut parts = vec![
             format!("disk 5000000 {}\nlisted  {listed}\n", self.free_kib),
             self.values(n),
-            refused.map(|(flag, _)| format!("refuses {}\n", variable(flag))).collect(),
+            self.start(login).output(),
             self.record.public.clone(),
             "caller 10.0.2.1\nfiltered-by ufw\n".to_owned(),
         ];
         parts.extend((!self.is_enabled).then(|| "not-enabled\n".to_owned()));
         if login == Login::Sudo {
-            parts.extend(self.needs_restart.then(|| "needs-restart\n".to_owned()));
             parts.push(self.record.private.clone());
             parts.push(format!("firewall tool ufw\nfirewall place ufw\n{}", self.rules));
         }
@@ -301,6 +324,13 @@ impl World {
     pub(super) fn edit(&mut self, nodes: &[u8], flag: &'static str, value: &'static str) {
         for n in nodes {
             self.node(*n).settings.insert(flag, value);
+        }
+    }
+
+    pub(super) fn restart(&mut self, nodes: &[u8]) {
+        for n in nodes {
+            let node = self.node(*n);
+            (node.running, node.has_restarted) = (node.settings.clone(), true);
         }
     }
 

@@ -1,13 +1,8 @@
 //! What a poll can find out without root on the nodes, as from cron with a sudo password.
 
 use std::{
-    collections::BTreeMap,
-    sync::{
-        Arc, MutexGuard, PoisonError,
-        mpsc::{Receiver, channel},
-    },
-    thread,
-    time::{Duration, Instant},
+    sync::{MutexGuard, PoisonError},
+    time::Instant,
 };
 
 use super::{
@@ -15,11 +10,10 @@ use super::{
     tunnels::{Effort, TIMEOUT},
 };
 use crate::{
-    cluster::{Cluster, Member, MemberName},
+    cluster::Member,
     logic::{
         script::Script,
-        status::{Reach, Status, monitoring},
-        status_checks::node_report::NodeReport,
+        status::{Reach, monitoring},
         steps::verify,
         survey::{MemberAnswer, endpoint::Port, observation::KnownMember},
     },
@@ -35,9 +29,6 @@ use crate::{
         ssh::{Call, Host},
     },
 };
-
-/// The longest wait for the nodes' reports after a poll.
-const REPORT_WAIT: Duration = Duration::from_secs(5);
 
 impl StatusReader {
     /// Asks the endpoints that need no user of etcd. `None` if they do not show the member's state.
@@ -93,43 +84,6 @@ impl StatusReader {
 
     fn last_members(&self) -> MutexGuard<'_, Vec<KnownMember>> {
         self.last_members.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-/// The nodes' reports, which are read in the background. No login prompts, or uses sudo.
-pub struct PendingReports(BTreeMap<MemberName, Receiver<Option<NodeReport>>>);
-
-impl PendingReports {
-    pub fn start(cluster: &Cluster, script: &Script, connector: &Arc<dyn Connector>) -> Self {
-        let mut pending = BTreeMap::new();
-        for member in cluster.members.clone() {
-            let (sender, receiver) = channel();
-            pending.insert(member.name.clone(), receiver);
-
-            let connector = Arc::clone(connector);
-            let script = script.clone();
-            // A thread that cannot start is like a node that does not answer.
-            let _ = thread::Builder::new().name("report".to_owned()).spawn(move || {
-                let output = read(connector.as_ref(), &member, &script);
-                let _ = sender.send(output.map(|output| NodeReport::parse(&member.name, &output)));
-            });
-        }
-        Self(pending)
-    }
-
-    /// Does not wait for the nodes that `status` has found unreachable.
-    pub fn finish(self, status: &Status) -> BTreeMap<MemberName, NodeReport> {
-        let deadline = Instant::now() + REPORT_WAIT;
-        let reports = self.0.into_iter().filter_map(|(name, receiver)| {
-            let member = status.members.iter().find(|member| member.name == name.as_str())?;
-            let wait = if member.reach == Reach::Unreachable {
-                Duration::ZERO
-            } else {
-                deadline.saturating_duration_since(Instant::now())
-            };
-            Some((name, receiver.recv_timeout(wait).ok()??))
-        });
-        reports.collect()
     }
 }
 
