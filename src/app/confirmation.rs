@@ -70,7 +70,8 @@ impl Confirmation {
             return Some(Self::NewCa);
         }
         // A move to TLS that only has to be settled was confirmed when it began.
-        (view.operation_kind() != OperationKind::EnableTls).then_some(Self::Plan)
+        let is_settling = view.operation_kind() == OperationKind::EnableTls;
+        (!is_settling && !view.has_nothing_to_do()).then_some(Self::Plan)
     }
 
     /// Whether only the cluster's name confirms it.
