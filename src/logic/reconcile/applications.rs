@@ -2,10 +2,10 @@
 
 use super::Assessment;
 use crate::{
-    cluster::application::Application,
+    cluster::{Cluster, application::Application},
     logic::{
         findings::{Diagnosis, Key, found, values},
-        plan::{CertificateState, ChangeKind, Node, Observed, Plan, Trust},
+        plan::{CertificateState, Change, ChangeKind, Node, Observed, Plan, Trust},
         record::change::Subject,
     },
 };
@@ -43,6 +43,31 @@ pub(super) fn costs(assessment: &Assessment, plan: &Plan) -> Vec<Diagnosis> {
         costs.push(found(key, None, values!()));
     }
     costs
+}
+
+/// Patroni does not repeat a keep-alive that a stopping member has cut off, and demotes its primary.
+/// See <https://github.com/patroni/patroni/issues/3118>.
+pub(super) fn patroni_note(
+    cluster: &Cluster,
+    assessment: &Assessment,
+    plan: &Plan,
+) -> Option<Diagnosis> {
+    let has_restarts = plan.changes.iter().map(Change::restarts).any(|restarts| restarts > 0);
+    let has_patroni = known_with_data(cluster, assessment).contains(&Application::Patroni);
+    (has_restarts && has_patroni).then(|| found(Key::PATRONI_MAY_RESTART, None, values!()))
+}
+
+/// Whether the cluster is known to serve applications, of which none is Kubernetes.
+pub(super) fn is_without_kubernetes(cluster: &Cluster, assessment: &Assessment) -> bool {
+    let known = known_with_data(cluster, assessment);
+    let is_kubernetes = |kind| matches!(kind, Application::Kubernetes | Application::K3s);
+    !known.is_empty() && !known.into_iter().any(is_kubernetes)
+}
+
+/// The applications that keep their data in the cluster: the connected ones, and that of `used_for`.
+fn known_with_data(cluster: &Cluster, assessment: &Assessment) -> Vec<Application> {
+    let connected = assessment.applications.iter().map(|application| application.client.kind);
+    connected.chain(cluster.purpose.application()).filter(|kind| kind.keeps_data()).collect()
 }
 
 fn changes_cas(assessment: &Assessment, plan: &Plan) -> bool {

@@ -284,6 +284,7 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Finding
         costs.push(found(Key::WRITES_PAUSE, None, values!()));
     }
     costs.extend(super::applications::costs(assessment, plan));
+    costs.extend(super::applications::patroni_note(cluster, assessment, plan));
 
     let last = plan.changes.iter().rfind(|change| change.kind == ChangeKind::Upgrade);
     if let Some(last) = last
@@ -300,7 +301,8 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Finding
 
     costs.extend(machines_without_address(assessment, plan));
     costs.extend(restore::login_costs(assessment, plan));
-    costs.extend(plan.changes.iter().flat_map(|change| restore::costs(assessment, change)));
+    costs
+        .extend(plan.changes.iter().flat_map(|change| restore::costs(cluster, assessment, change)));
     costs.extend(firewall::cost(assessment, plan));
     costs.extend(tls_move::costs::of_plan(cluster, assessment, plan));
     if plan.has(ChangeKind::Compact) {

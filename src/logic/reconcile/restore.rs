@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 
-use super::{Assessment, Inputs, observe::Observer};
+use super::{Assessment, Inputs, applications::is_without_kubernetes, observe::Observer};
 use crate::{
     base::{units::age, words::list},
     cluster::{
@@ -12,7 +12,7 @@ use crate::{
     },
     logic::{
         connect::profile::Api,
-        findings::{Diagnosis, Fix, Key, found, values},
+        findings::{Diagnosis, Fix, Key, Variant, found, values},
         plan::{Change, ChangeKind, NodeIndex, Plan},
         script::{layout::MIN_FREE_KIB, quote},
         steps::{
@@ -64,7 +64,7 @@ fn restores(assessment: &Assessment, change: &Change) -> bool {
 }
 
 /// What a restore or recovery costs the clients.
-pub(super) fn costs(assessment: &Assessment, change: &Change) -> Vec<Diagnosis> {
+pub(super) fn costs(cluster: &Cluster, assessment: &Assessment, change: &Change) -> Vec<Diagnosis> {
     if !matches!(change.kind, ChangeKind::ContinueAlone | ChangeKind::Restore) {
         return Vec::new();
     }
@@ -82,7 +82,13 @@ pub(super) fn costs(assessment: &Assessment, change: &Change) -> Vec<Diagnosis> 
     } else {
         Key::RESTART_CLIENTS_V2
     };
-    costs.push(found(revision_cost, None, values!()));
+    let cost = found(revision_cost, None, values!());
+    if !is_without_kubernetes(cluster, assessment) {
+        costs.push(cost);
+    } else if cost.is(Key::RESTART_CLIENTS) {
+        // A jump, in contrast, asks nothing of these applications.
+        costs.push(cost.with_variant(Variant::RESTART_CLIENTS_WITHOUT_KUBERNETES, values!()));
+    }
     costs
 }
 

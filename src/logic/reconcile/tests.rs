@@ -1,5 +1,6 @@
 //! Tests the roles and findings for clusters that were changed by hand.
 
+mod applications;
 mod combined_faults;
 mod decisions;
 mod elections;

@@ -2,7 +2,7 @@
 
 use super::RunView;
 use crate::logic::{
-    findings::{Finding, FindingId, Key, Tag, has_tag},
+    findings::{Finding, FindingId, Key, Tag, has_tag, placeholder},
     record::{Intent, RunOutcome},
     steps::OperationKind,
 };
@@ -63,6 +63,22 @@ impl RunView {
     /// The findings that keep an application out, now or soon.
     pub fn application_problems(&self) -> impl Iterator<Item = &Finding> {
         self.findings.iter().filter(|finding| has_tag(&finding.id, Tag::AffectsApplications))
+    }
+
+    /// Whether the plan has announced `finding` as a cost, with the same remedy.
+    pub fn has_announced(&self, finding: &Finding) -> bool {
+        let found = &finding.diagnosis;
+        let cost = if found.key == <Key>::APPLICATION_OUT_OF_DATE.as_str() {
+            <Key>::CLOSES_WAY_IN_HOSTS.as_str()
+        } else if found.is(Key::APPLICATION_OUT_OF_DATE_ALL_HOSTS) {
+            <Key>::CLOSES_WAY_IN_ONLY_HOST.as_str()
+        } else {
+            return false;
+        };
+
+        let client = found.value(placeholder::client);
+        let mut earlier = self.findings.iter().map(|earlier| &earlier.diagnosis);
+        earlier.any(|earlier| earlier.key == cost && earlier.value(placeholder::client) == client)
     }
 
     /// Whether the run has only maintained a cluster, so that its members and proofs are no news.

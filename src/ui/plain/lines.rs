@@ -142,6 +142,8 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
             .collect(),
         // The summary prints the verdict.
         Event::Found { finding } if state.is_part_of_verdict(finding) => Vec::new(),
+        // The verdict repeats the headline.
+        Event::Found { finding } if state.has_announced(finding) => Vec::new(),
         Event::Found { finding } => {
             let mut earlier =
                 state.findings.iter().filter(|f| f.id == finding.id && !f.reads_like(finding));
