@@ -3,6 +3,7 @@
 mod args;
 mod commands;
 mod error;
+mod failure;
 mod help;
 mod hint;
 mod keys;
@@ -127,10 +128,13 @@ enum Command {
 /// # Errors
 /// If the command fails. The message is written for the user.
 pub fn run(cli: Cli) -> Result<Exit> {
-    logging::init()?;
-    let result = dispatch(cli);
+    let is_json = cli.global.json;
+    let result = logging::init().and_then(|()| dispatch(cli)).map_err(error::with_hint);
     crate::ui::plain::ask::abandon();
-    result.map_err(error::with_findings).map_err(error::with_hint)
+    if is_json && let Err(report) = &result {
+        failure::print_error(report);
+    }
+    result.map_err(error::with_findings)
 }
 
 fn dispatch(Cli { global, command, cluster }: Cli) -> Result<Exit> {
@@ -196,6 +200,9 @@ fn run_without_command(global: &GlobalArgs, cluster: Option<&str>) -> Result<Exi
             "a cluster opens only on the screen; to print its health: quorate status {}",
             quote(cluster)
         )));
+    }
+    if global.json {
+        return Err(error::usage_error(NO_TERMINAL_MESSAGE));
     }
     let help = help::with_groups(Cli::command()).render_help();
     writeln!(stream::stderr(), "{NO_TERMINAL_MESSAGE}\n\n{help}")?;

@@ -29,6 +29,7 @@ use crate::{
         },
         survey::{Facts, records::FileVersion},
     },
+    pki::files::read_pem,
     runtime::engine::{
         RunConfig, Vault, VaultError, connector::ssh::SshConnector, evaluate, log_assessment,
         observe,
@@ -119,19 +120,34 @@ impl PlanFiles {
             .map_err(PlanError::NotSaved)?)
     }
 
-    /// What preflight would find on the surveyed machines. Empty while a file is missing.
+    /// What is wrong with the certificates and keys, as far as this computer shows.
+    pub(crate) fn local_findings(&self, loaded: &LoadedCluster) -> Vec<Diagnosis> {
+        let findings = if !keys::missing_with(loaded, &read_pem).is_empty() {
+            vec![found(Key::KEY_MISSING, None, values!())]
+        } else if self.missing.is_some() {
+            let folder = loaded.ca_folder_argument();
+            vec![found(Key::NO_CERTIFICATES_SOME, None, values!(folder = folder))]
+        } else {
+            self.run_config(loaded).map_or_default(|config| evaluate::local_faults(&config))
+        };
+        for_cluster(findings, &loaded.argument())
+    }
+
+    /// `None` while a file is missing.
+    fn run_config(&self, loaded: &LoadedCluster) -> Option<RunConfig> {
+        Some(RunConfig { vault: self.vault.clone()?, ..run_config(loaded, Intent::Up).ok()? })
+    }
+
+    /// What preflight would find on the surveyed machines. `None` while a file is missing.
     pub(crate) fn preflight(
         &self,
         loaded: &LoadedCluster,
         surveys: BTreeMap<MemberName, SurveyedNode>,
-    ) -> Findings {
-        let (Some(vault), Ok(config)) = (self.vault.clone(), run_config(loaded, Intent::Up)) else {
-            return Findings::default();
-        };
-        let config = RunConfig { vault, ..config };
+    ) -> Option<Findings> {
+        let config = self.run_config(loaded)?;
         let (_, findings) =
             evaluate::before_run(&config, &evaluate::Overview::new(&config, surveys));
-        findings.for_cluster(&config.argument)
+        Some(findings.for_cluster(&config.argument))
     }
 }
 

@@ -1,6 +1,9 @@
 //! The message and the exit code of a command that has failed.
 
+use std::slice;
+
 use color_eyre::eyre::Report;
+use serde::Serialize;
 
 use super::{
     hint::{self, Hint},
@@ -24,6 +27,62 @@ use crate::{
 struct CliError {
     message: String,
     exit: Exit,
+    cause: Cause,
+    /// The command's own JSON has the reason, and no other value may follow it.
+    is_in_json: bool,
+}
+
+impl CliError {
+    fn new(message: impl Into<String>, exit: Exit, cause: Cause) -> Self {
+        Self { message: message.into(), exit, cause, is_in_json: false }
+    }
+}
+
+/// The kind of a failure, for programs. The names in JSON never change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Cause {
+    ClusterFile,
+    MissingKey,
+    NotConfirmed,
+    // The others have only the meaning of their exit code.
+    Usage,
+    Refused,
+    Incomplete,
+    Stopped,
+}
+
+pub(super) fn cause_of(report: &Report) -> Cause {
+    if let Some(error) = report.downcast_ref::<CliError>() {
+        return error.cause;
+    }
+    match (report.downcast_ref(), exit_code_for(report)) {
+        (Some(app::Error::ClusterFile(_)), _) => Cause::ClusterFile,
+        (Some(app::Error::Key(_)), _) => Cause::MissingKey,
+        (Some(app::Error::Confirmation(_)), _) => Cause::NotConfirmed,
+        (_, Exit::Usage) => Cause::Usage,
+        (_, Exit::Refused) => Cause::Refused,
+        (_, Exit::Stopped) => Cause::Stopped,
+        (_, Exit::Incomplete | Exit::NeedsAttention | Exit::Success) => Cause::Incomplete,
+    }
+}
+
+pub(super) fn findings_of(report: &Report) -> &[Diagnosis] {
+    match report.downcast_ref() {
+        Some(app::Error::Findings { findings, .. }) => findings,
+        Some(app::Error::Import(ImportError::NeedsRepair(repair))) => slice::from_ref(repair),
+        _ => &[],
+    }
+}
+
+/// Marks an error whose reason the command has printed in its own JSON.
+pub(super) fn already_in_json(report: &Report) -> Report {
+    let error = CliError::new(format!("{report:#}"), exit_code_for(report), cause_of(report));
+    CliError { is_in_json: true, ..error }.into()
+}
+
+pub(super) fn is_in_json(report: &Report) -> bool {
+    report.downcast_ref::<CliError>().is_some_and(|error| error.is_in_json)
 }
 
 /// Returns the exit code of the first error in the chain that has one, or [`Exit::Incomplete`].
@@ -49,7 +108,7 @@ pub fn message_for(error: &Report) -> String {
 
 /// A mistake in the command line (exit code 2).
 pub(super) fn usage_error(message: impl Into<String>) -> Report {
-    CliError { message: message.into(), exit: Exit::Usage }.into()
+    CliError::new(message, Exit::Usage, Cause::Usage).into()
 }
 
 /// Adds an error's findings to its message, if it has any.
@@ -58,7 +117,7 @@ pub(super) fn with_findings(report: Report) -> Report {
         return report;
     };
     let message = format!("{error}\n{}", finding_lines(findings).join("\n"));
-    CliError { message, exit: error.exit() }.into()
+    CliError::new(message, error.exit(), cause_of(&report)).into()
 }
 
 /// Adds the right line, or the clusters to choose from, if the command has found no cluster.
@@ -80,7 +139,7 @@ pub(super) fn with_hint(report: Report) -> Report {
         ClusterFileError::NotAMember { .. } => hint().map(|hint| format!("{error}; {hint}")),
         _ => None,
     };
-    message.map_or(report, usage_error)
+    message.map_or(report, |message| CliError::new(message, Exit::Usage, Cause::ClusterFile).into())
 }
 
 /// The findings in full, without color.

@@ -7,15 +7,26 @@ use clap::{
     error::{ContextKind, ContextValue, ErrorKind},
 };
 
-use super::{Cli, help, hint::Hint};
-use crate::{app::cluster_file, cluster::url_login};
+use super::{Cli, error::Cause, failure::Failure, help, hint::Hint};
+use crate::{
+    app::{Exit, cluster_file},
+    cluster::url_login,
+};
 
 /// Parses this process's arguments. Exits after printing the help, the version or a mistake.
 pub fn parse() -> Cli {
     let arguments: Vec<_> = env::args_os().collect();
     try_parse(&arguments).unwrap_or_else(|error| {
-        parse_cluster(&error, arguments).unwrap_or_else(|| with_hint(error).exit())
+        parse_cluster(&error, arguments).unwrap_or_else(|| exit_with(&with_hint(error)))
     })
+}
+
+fn exit_with(error: &clap::Error) -> ! {
+    let mut options = typed_words().into_iter().take_while(|word| word != "--");
+    if error.use_stderr() && options.any(|word| word == "--json") {
+        Failure::new(Cause::Usage, Exit::Usage, error.to_string().trim_end()).print();
+    }
+    error.exit()
 }
 
 /// This process's arguments, without the program's name.

@@ -20,6 +20,7 @@ use signal_hook::{
 
 use super::{
     args::{GlobalArgs, Target},
+    failure,
     output::{print_note, terminal_table, terminal_width},
     stream,
 };
@@ -35,7 +36,11 @@ use crate::{
         status::for_run::RunStatus,
     },
     cluster::ClusterName,
-    logic::{record::RunOutcome, run_view::RunView, steps::OperationKind},
+    logic::{
+        record::{Event, RunOutcome},
+        run_view::RunView,
+        steps::OperationKind,
+    },
     pki::gitignore,
     runtime::engine::{RunCommand, RunConfig, connector::ssh::SshConnector},
     ui::plain::{Reporter, ask},
@@ -103,7 +108,15 @@ pub(crate) fn run_engine<W: Write>(
 
     // On an error, stop the run between two changes, and report the error once it has ended.
     let mut first_error: Result<()> = Ok(());
+    let mut last_record = None;
     for record in records {
+        // In JSON, this record also has the reason for a failure, which is not known yet.
+        if reporter.prints_json() && matches!(record.event, Event::RunEnded { .. }) {
+            reporter.skip(&record);
+            last_record = Some(record);
+            continue;
+        }
+
         let printed = reporter.report(&record).wrap_err("failed to write to standard output");
         if first_error.is_err() {
             continue;
@@ -117,6 +130,15 @@ pub(crate) fn run_engine<W: Write>(
         }
     }
 
+    let result = finish(run, first_error);
+    match last_record {
+        Some(record) => failure::end_run(&record, reporter.state(), result),
+        None => result,
+    }
+}
+
+/// Waits for the run to end. `first_error` is what has made the front end stop it.
+fn finish(run: Run, first_error: Result<()>) -> Result<RunOutcome> {
     let finished = run.finish();
     ask::abandon();
     let finished = finished?;

@@ -44,6 +44,7 @@ mod manual_step;
 mod match_order;
 mod pattern;
 pub mod shell;
+mod summary;
 
 pub use self::{
     catalog::{Command, Explanation, Tag, explain, has_tag, ids, is_fault, nearest},
@@ -61,5 +62,6 @@ pub use self::{
     keep::{Keep, KeptSettings, KeptVersion},
     key::{FindingId, Has, Key, Placeholder, Values, Variant, placeholder},
     manual_step::ManualStep,
+    summary::FindingSummary,
 };
 pub use crate::finding_values as values;

@@ -79,7 +79,11 @@ impl<W: Write> Reporter<W> {
         &self.state
     }
 
-    /// Takes in an event that is cut from a replay.
+    pub fn prints_json(&self) -> bool {
+        self.options.json
+    }
+
+    /// Takes in an event without printing it, such as one that is cut from a replay.
     pub fn skip(&mut self, event: &Record) {
         self.outage.apply(&event.event);
         self.state.apply(event);

@@ -203,7 +203,7 @@ fn without_a_terminal_the_usage_is_printed() {
         assert_eq!(output.status.code(), Some(2), "{arguments:?}");
         let says = String::from_utf8_lossy(&output.stderr);
         assert!(says.contains("starts the wizard") && says.contains("quorate up"), "{says}");
-        assert!(output.stdout.is_empty());
+        assert_eq!(output.stdout.is_empty(), arguments != ["--json"]);
     }
 }
 

@@ -11,7 +11,7 @@ use std::{
 use clap::Subcommand;
 use color_eyre::eyre::Result;
 
-use self::table::print_checks;
+use self::table::{fail_with, print_checks};
 use crate::{
     app::{
         Exit, applications,
@@ -189,18 +189,21 @@ fn inspect(global: &GlobalArgs, target: &Target) -> Result<Exit> {
 
     let paint = Paint(global.output_options().color);
     let mut worst = Verdict::Ok;
+    let mut table = Vec::new();
     for member in &loaded.cluster.members {
-        writeln!(stream::stdout(), "{}", member.name)?;
+        writeln!(table, "{}", member.name)?;
         let checks = certificates::inspect(&loaded, member)?;
-        print_checks(&mut stream::stdout(), paint, &checks)?;
+        print_checks(&mut table, paint, &checks)?;
         worst = checks.iter().map(|row| row.verdict).fold(worst, Verdict::max);
     }
 
-    Ok(match worst {
+    let exit = match worst {
         Verdict::Ok => Exit::Success,
         Verdict::Warning => Exit::NeedsAttention,
-        Verdict::Wrong => Exit::Incomplete,
-    })
+        Verdict::Wrong => return fail_with(global, &table, "a certificate has failed a check"),
+    };
+    stream::stdout().write_all(&table)?;
+    Ok(exit)
 }
 
 fn print_next_step(loaded: &LoadedCluster) -> io::Result<()> {

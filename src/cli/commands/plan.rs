@@ -1,9 +1,10 @@
 //! `quorate plan`: shows what `up` would do, with an ID that ties the reviewed plan to a run.
 
+mod json;
+
 use std::{
     io::{self, Write},
     path,
-    sync::Arc,
 };
 
 use clap::{Args, ValueEnum};
@@ -13,7 +14,6 @@ use crate::{
     app::{
         Exit,
         cluster_file::LoadedCluster,
-        connector::ssh_connector,
         keys::{fetch_advice, missing_with},
         plan::{PlanFiles, assumed_surveys, puppet_manifest, survey_nodes},
     },
@@ -21,12 +21,12 @@ use crate::{
         args::{GlobalArgs, Target},
         error::{finding_lines, usage_error},
         keys::{self, Need},
-        plain_run::load_cluster,
+        plain_run::{load_cluster, plain_connector},
         stream,
     },
-    cluster::{Cluster, Identity, Release, url_login},
+    cluster::Release,
     logic::{
-        findings::{Diagnosis, Findings, Key, found, values},
+        findings::{Diagnosis, Key, found, values},
         render::{
             plan_text::{Basis, PlanText},
             puppet::MIRROR_LOGIN_FILE,
@@ -34,7 +34,6 @@ use crate::{
         },
     },
     pki::files::read_pem,
-    ui::plain::ask,
 };
 
 #[derive(Debug, Args)]
@@ -68,8 +67,7 @@ pub(crate) enum PlanFormat {
 
 pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     let mut loaded = load_cluster(global, &args.target)?;
-    let connector =
-        ssh_connector(&loaded, Arc::new(ask::TerminalPrompter), args.accept_new_host_keys);
+    let connector = plain_connector(global, &loaded, args.accept_new_host_keys);
     let need = if args.live { Need::All } else { Need::None };
     keys::obtain(global, &args.target, &mut loaded, &connector, need)?;
 
@@ -87,6 +85,9 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
         (assumed_surveys(&loaded, &files.node_files, args.release), None)
     };
     let basis = if args.live { Basis::Surveyed } else { Basis::Assumed(args.release) };
+    let preflight = args.live.then(|| files.preflight(&loaded, surveys.clone())).flatten();
+    let is_refused = preflight.as_ref().is_some_and(|all| all.iter().any(Diagnosis::is_blocker));
+    let exit = if is_refused { Exit::Refused } else { Exit::Success };
 
     let cluster = &loaded.cluster;
     let node_files = &files.node_files;
@@ -106,7 +107,11 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
         if args.save {
             save(&loaded, &files, &plan, &argument)?;
         }
-        if global.json { json(cluster, &plan)? } else { plan.text(&plan.table(), global.verbose) }
+        match (global.json, &preflight) {
+            (true, Some(findings)) => json::format(cluster, &plan, findings, exit),
+            (true, None) => json::format(cluster, &plan, &files.local_findings(&loaded), exit),
+            (false, _) => plan.text(&plan.table(), global.verbose),
+        }
     };
     stream::stdout().write_all(text.as_bytes())?;
 
@@ -115,7 +120,10 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
                     to keep one, use --live --save";
         writeln!(stream::stderr(), "quorate: {note}")?;
     }
-    if args.live { report_preflight(&files.preflight(&loaded, surveys)) } else { Ok(Exit::Success) }
+    for line in finding_lines(&preflight.unwrap_or_default()) {
+        writeln!(stream::stderr(), "{line}")?;
+    }
+    Ok(exit)
 }
 
 fn warn(warning: Option<String>) -> io::Result<()> {
@@ -170,26 +178,4 @@ fn print_manifest(loaded: &LoadedCluster, args: &PlanArgs) -> Result<Exit> {
     }))?;
     stream::stdout().write_all(manifest.as_bytes())?;
     Ok(Exit::Success)
-}
-
-/// Prints the preflight findings, and returns [`Exit::Refused`] if any would stop `up`.
-fn report_preflight(findings: &Findings) -> Result<Exit> {
-    for line in finding_lines(findings) {
-        writeln!(stream::stderr(), "{line}")?;
-    }
-    Ok(if findings.iter().any(Diagnosis::is_blocker) { Exit::Refused } else { Exit::Success })
-}
-
-fn json(cluster: &Cluster, plan: &PlanText<'_>) -> Result<String> {
-    let identity = Identity::predict(cluster);
-    let value = serde_json::json!({
-        "plan": plan.number(),
-        "cluster": cluster.name,
-        "cluster_id": identity.cluster,
-        "members": identity.members,
-        "changes": plan.change_lines(),
-        "files": plan.files(),
-        "steps": plan.steps(),
-    });
-    Ok(format!("{}\n", url_login::hide(&serde_json::to_string_pretty(&value)?)))
 }

@@ -26,7 +26,7 @@ use crate::{
     base::platform,
     cli::{
         args::{GlobalArgs, Target},
-        error::{exit_code_for, usage_error},
+        error::usage_error,
         machines::{
             confirm_deletion, delete_with_progress, explained_root_command, start_error,
             start_machines, start_with_progress,
@@ -288,7 +288,7 @@ fn up_json(global: &GlobalArgs, options: &Options, with_parent: bool) -> Result<
         }
         Err(error) => {
             emit(&BuildEvent::Failed { why: format!("{error:#}") })?;
-            Ok(exit_code_for(&error))
+            Err(error)
         }
     }
 }

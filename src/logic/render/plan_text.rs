@@ -4,6 +4,7 @@
 
 mod files;
 pub mod review;
+mod typed;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -12,13 +13,14 @@ use std::{
 };
 
 use self::review::{VERSION, VERSION_FIELD};
+pub use self::typed::TypedChange;
 use crate::{
     cluster::{
         Cluster, Digest, EtcdVersion, Identity, Member, MemberName, Release,
         application::Application, kubeadm, url_login,
     },
     logic::{
-        findings::Findings,
+        findings::{Finding, Findings},
         plan::{Change, ChangeKind, Plan, Round},
         reconcile::{self, Assessment, start_over::EarlierAttempt},
         record::{
@@ -99,6 +101,8 @@ pub struct PlanText<'a> {
     client_urls: BTreeMap<&'a str, String>,
     operation: OperationKind,
     used_for: Option<Application>,
+    /// What the planner has decided. `None` if it has not seen the nodes.
+    plan: Option<Plan>,
     /// `None` for a new cluster.
     changes: Option<Changes<'a>>,
 }
@@ -175,6 +179,7 @@ impl<'a> PlanText<'a> {
             client_urls,
             operation: request.map_or(OperationKind::Apply, |request| request.operation.kind()),
             used_for: None,
+            plan: None,
             changes: None,
         }
     }
@@ -195,6 +200,7 @@ impl<'a> PlanText<'a> {
         plan: Plan,
     ) -> Self {
         self.release_notes = reconcile::release_notes(self.cluster, surveys, &plan.changes);
+        self.plan = Some(plan.clone());
         if let Some(attempt) = &assessment.attempt {
             return self.after_attempt(attempt);
         }
@@ -247,6 +253,33 @@ impl<'a> PlanText<'a> {
             .flat_map(|changes| &changes.described)
             .map(PlannedChange::exact)
             .collect()
+    }
+
+    /// The changes as data. Unlike [`Self::change_lines`], they include a setup.
+    pub fn typed_changes(&self) -> Vec<TypedChange> {
+        let all_nodes = (0..self.cluster.members.len()).collect();
+        let assumed = [Change::for_nodes(ChangeKind::SetUp, all_nodes)];
+        let changes = self.plan.as_ref().map_or(&assumed[..], |plan| &plan.changes);
+        let described = |index| self.changes.as_ref()?.described.get::<usize>(index);
+        let typed = |(index, change)| TypedChange::new(self.cluster, change, described(index));
+        changes.iter().enumerate().map(typed).collect()
+    }
+
+    /// `None` if that is unknown: no node was surveyed, or the planner cannot begin.
+    pub fn has_changes(&self) -> Option<bool> {
+        let Plan { changes, blocker } = self.plan.as_ref()?;
+        (!changes.is_empty() || blocker.is_none()).then_some(!changes.is_empty())
+    }
+
+    /// The consequences that the user accepts by running the plan.
+    pub fn costs(&self) -> impl Iterator<Item = Finding> {
+        let costs = self.changes.iter().flat_map(|changes| changes.costs.iter());
+        costs.map(|cost| cost.clone().for_cluster(&self.argument).finding())
+    }
+
+    /// The notes on the etcd release, one line each.
+    pub fn note_lines(&self) -> Vec<String> {
+        self.release_notes.iter().map(ToString::to_string).collect()
     }
 
     /// The diff of each file on each node.
@@ -504,11 +537,7 @@ impl<'a> PlanText<'a> {
         );
 
         let restarts: usize = changes.plan.changes.iter().map(Change::restarts).sum();
-        let costs = changes
-            .costs
-            .iter()
-            .map(|cost| cost.clone().for_cluster(&self.argument).finding())
-            .map(|cost| format!("{} {}\n", cost.headline, cost.remedy));
+        let costs = self.costs().map(|cost| format!("{} {}\n", cost.headline, cost.remedy));
 
         format!(
             "\n{}:\n{}\nRestarts of running members: {restarts}.\n{}",
@@ -799,6 +828,23 @@ mod tests {
         other.token = "another".parse().unwrap();
         assert_ne!(plan(&other, |_, _| ()).number(), number);
         assert_ne!(plan(&cluster, |_, f| f.offers_etcd = true).number(), number);
+    }
+
+    #[test]
+    fn only_a_planner_that_can_begin_knows_whether_there_are_changes() {
+        let cluster = lab();
+        let restart = || vec![Change::for_nodes(ChangeKind::Restart, vec![0])];
+        let blocker = Some(crate::logic::plan::Reason::NoQuorum);
+        for (decided, expected) in [
+            (None, None),
+            (Some(Plan::default()), Some(false)),
+            (Some(Plan { changes: Vec::new(), blocker }), None),
+            (Some(Plan { changes: restart(), blocker: None }), Some(true)),
+            (Some(Plan { changes: restart(), blocker }), Some(true)),
+        ] {
+            let text = PlanText { plan: decided, ..plan(&cluster, |_, _| ()) };
+            assert_eq!(text.has_changes(), expected, "{:?}", text.plan);
+        }
     }
 
     #[test]

@@ -7,7 +7,10 @@ use std::{
 
 use color_eyre::eyre::{Result, WrapErr};
 
-use super::{print_paths, table::print_checks};
+use super::{
+    print_paths,
+    table::{fail_with, print_checks},
+};
 use crate::{
     app::{
         self, Exit,
@@ -49,7 +52,7 @@ pub(crate) fn sort(
     let columns = sorted.judge(&assignment, |_| now);
 
     let paint = Paint(global.output_options().color);
-    let mut out = stream::stdout();
+    let mut out = Vec::new();
     print_counts(&mut out, &folder, &sorted)?;
     for column in &columns {
         print_member(&mut out, paint, column)?;
@@ -64,9 +67,10 @@ pub(crate) fn sort(
     if !columns.iter().all(Column::serves) {
         let problem = found(Key::CERTIFICATES_INCOMPLETE, None, values!());
         let remedy = problem.remedy_for(&loaded.argument());
-        writeln!(stream::stderr(), "quorate: not every member has a usable certificate. {remedy}")?;
-        return Ok(Exit::Incomplete);
+        let reason = format!("not every member has a usable certificate. {remedy}");
+        return fail_with(global, &out, &reason);
     }
+    stream::stdout().write_all(&out)?;
     if let Some(into) = into {
         copy_as_pem(&loaded, &sorted, &assignment, into)?;
     }

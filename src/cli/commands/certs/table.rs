@@ -2,10 +2,24 @@
 
 use std::io::{self, Write};
 
+use color_eyre::eyre::{Result, bail};
+
 use crate::{
+    app::Exit,
+    cli::{args::GlobalArgs, stream},
     pki::{Requirement, Verdict},
     ui::plain::lines::Paint,
 };
+
+/// Prints the `table` of a command that fails for this `reason`. With `--json`, standard output has
+/// only the failure, so the table becomes a part of the reason.
+pub(super) fn fail_with(global: &GlobalArgs, table: &[u8], reason: &str) -> Result<Exit> {
+    if global.json {
+        bail!("{reason}\n{}", String::from_utf8_lossy(table).trim_end());
+    }
+    stream::stdout().write_all(table)?;
+    bail!("{reason}")
+}
 
 /// Prints one member's checks, with an explanation and remedy for each problem.
 pub(super) fn print_checks(
