@@ -6,6 +6,8 @@ mod encodings;
 mod habits;
 #[path = "shared/isolation.rs"]
 mod isolation;
+#[path = "cli/json.rs"]
+mod json;
 #[path = "cli/kills.rs"]
 mod kills;
 

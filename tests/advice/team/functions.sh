@@ -40,3 +40,35 @@ staging_opens_production() {
   on 4 cat /etc/etcd/kubernetes.pem /etc/etcd/kubernetes-key.pem >staging.pem
   curl -sSf --noproxy '*' --max-time 20 --cacert icc-etcd/ca.pem --cert staging.pem "https://$N1:2379/version"
 }
+
+# job FOLDER TEXT: runs the script of docs/automation.md that contains the text, in a fresh clone of
+# shared.git, with an empty home. Like a CI, it passes the plan on, and adds no option to quorate.
+job() (
+  script=$(awk -v text="$2" '/^```/ { if (is_bash && index(block, text)) printf "%s", block; block = ""; is_bash = $0 == "```bash"; next }
+    { block = block $0 "\n" }' "$ROOT/docs/automation.md")
+  [ -n "$script" ] || exit 99
+  rm -rf "$1" "$1-home"
+  mkdir -p "$1-home/bin"
+  ln -s "$PROGRAM" "$1-home/bin/quorate"
+  git clone -q shared.git "$1"
+  if [ "$1" != review ]; then cp review/plan.json "$1" && cp review/icc-etcd/plan-*.txt "$1/icc-etcd"; fi
+
+  home=$PWD/$1-home
+  cd "$1" && HOME=$home QUORATE_STATE=$home/state XDG_CACHE_HOME=$home/cache PATH=$home/bin:$PATH sh -c "$script" </dev/null
+)
+
+# Commits icc-etcd/ in the operator's clone of shared.git, which is this folder.
+push() {
+  git add icc-etcd
+  git -c user.name=Operator -c user.email=operator@example.org commit -q -m Change
+  git push -q shared.git HEAD:main
+}
+
+# has_listed_fields HEADING FILE…: each field in that table of docs/automation.md is in one of the files.
+has_listed_fields() {
+  awk -F '|' -v heading="### $1" '/^#/ { is_inside = $0 == heading } is_inside && /^\| `/ { print $2 }' "$ROOT/docs/automation.md" |
+    tr -d '` ' | tr , '\n' >listed
+  shift
+  jq -r 'paths | map(if type == "number" then "[]" else "." + . end) | join("")[1:]' "$@" >printed
+  [ -s listed ] && ! grep -vxFf printed listed
+}
