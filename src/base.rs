@@ -13,6 +13,7 @@ pub mod numeric_name;
 #[expect(clippy::disallowed_methods, reason = "spawns threads")]
 pub mod parallel;
 pub mod platform;
+pub(crate) mod protobuf;
 pub mod sanitize;
 pub mod shell_rows;
 pub mod units;

@@ -5,8 +5,11 @@ use std::{
     sync::Arc,
 };
 
+use itertools::Itertools;
+
 use super::{Exit, Result, cluster_file::LoadedCluster, lock_file, user_files::parse_path};
 use crate::{
+    base::sanitize,
     cluster::MemberName,
     logic::{
         findings::{Finding, Key, found, values},
@@ -16,10 +19,12 @@ use crate::{
         },
     },
     runtime::{
-        backup::{self, Backup, BackupError, Nodes, Progress},
+        backup::{self, Backup, BackupError, Nodes, Progress, StoredKey},
         engine::connector::ssh::SshConnector,
     },
 };
+
+const MAX_LISTED_KEYS: usize = 50;
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BackupRequestError {
@@ -29,6 +34,19 @@ pub(crate) enum BackupRequestError {
     Copy { file: String, error: BackupError },
     #[error(transparent)]
     Open(BackupError),
+    #[error("the snapshot has no key {key}{}", describe_longer_keys(longer_keys))]
+    NoKey { key: String, longer_keys: Vec<Vec<u8>> },
+}
+
+/// The end of the message about a missing key.
+fn describe_longer_keys(keys: &[Vec<u8>]) -> String {
+    if keys.is_empty() {
+        return "; check its name, or use an earlier backup".to_owned();
+    }
+    let shown = keys.iter().take(MAX_LISTED_KEYS).map(|key| sanitize::line(key)).join("\n  ");
+    let rest = keys.len().saturating_sub(MAX_LISTED_KEYS);
+    let more = if rest == 0 { String::new() } else { format!("\n  and {rest} more") };
+    format!("; these keys begin with it:\n  {shown}{more}")
 }
 
 /// The end of the message about a failed backup. `cluster` names the cluster in a command.
@@ -81,6 +99,7 @@ impl BackupRequestError {
                 ..
             }
             | Self::Copy { .. }
+            | Self::NoKey { .. }
             | Self::Open(_) => Exit::Refused,
             Self::Save { .. } => Exit::Incomplete,
         }
@@ -148,6 +167,16 @@ pub(crate) fn open_argument(
     }
 
     Ok(backup::open(&path).map_err(BackupRequestError::Open)?)
+}
+
+/// The value that `key` had when the snapshot was taken.
+pub(crate) fn stored_value(snapshot: &Snapshot, key: &str) -> Result<Vec<u8>> {
+    match backup::read_key(snapshot, key.as_bytes()).map_err(BackupRequestError::Open)? {
+        StoredKey::Value(value) => Ok(value),
+        StoredKey::Absent { longer_keys } => {
+            Err(BackupRequestError::NoKey { key: key.to_owned(), longer_keys }.into())
+        }
+    }
 }
 
 /// Verifies a backup from a listing. One on a node is copied to this computer first.

@@ -5,6 +5,7 @@
 //! for a malformed file.
 
 mod check;
+mod scan;
 
 use std::{collections::BTreeMap, fs::File, os::unix::fs::FileExt};
 

@@ -15,6 +15,7 @@ mod rehearse;
 mod retry;
 mod snapshot_file;
 mod store;
+mod stored_key;
 mod take;
 
 pub use self::{
@@ -26,6 +27,7 @@ pub use self::{
     rehearse::{Rehearsal, rehearse},
     snapshot_file::open,
     store::default_dir,
+    stored_key::{StoredKey, read_key},
     take::{Backup, fetch, take},
 };
 

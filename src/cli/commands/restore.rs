@@ -1,9 +1,13 @@
 //! `quorate restore`: verifies a snapshot, and replaces the data of all members with it.
 
-use std::{io::Write, sync::Arc};
+use std::{
+    io::{self, IsTerminal, Write},
+    sync::Arc,
+};
 
 use clap::Args;
 use color_eyre::eyre::Result;
+use serde_json::json;
 
 use super::{
     backup::rehearse,
@@ -11,7 +15,7 @@ use super::{
 };
 use crate::{
     app::{self, Exit, backups, confirmation::Confirmation, user_files::parse_path},
-    base::input_file,
+    base::{input_file, sanitize},
     cli::{
         args::{GlobalArgs, Target},
         error::usage_error,
@@ -46,6 +50,9 @@ pub(crate) struct RestoreArgs {
     /// Only restore the snapshot into an isolated scratch etcd on a node, and read it back
     #[arg(long, conflicts_with = "confirm")]
     pub rehearse: bool,
+    /// Only print the value that this key has in the snapshot
+    #[arg(long, value_name = "KEY", conflicts_with_all = ["confirm", "rehearse"])]
+    pub get: Option<String>,
     /// Restore without this member, whose machine is off; can be repeated
     #[arg(long, value_name = "NODE")]
     pub gone: Vec<MemberName>,
@@ -78,6 +85,10 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
     let snapshot = with_progress_bar(global, "Copying", |progress| {
         backups::open_argument(&loaded, &nodes, &args.file, progress)
     })?;
+    if let Some(key) = &args.get {
+        print_value(global, key, &backups::stored_value(&snapshot, key)?)?;
+        return Ok(Exit::Success);
+    }
     if args.rehearse {
         print_rehearsal(global, &rehearse(global, &nodes, &snapshot)?)?;
         return Ok(Exit::Success);
@@ -88,6 +99,20 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
         up::prepare(global, &args.target, loaded, request, &connector, args.confirm.is_some())?;
     let connector = connector.with_login(loaded.cluster.login.clone());
     up::launch(global, &loaded, config, connector)
+}
+
+/// Prints the exact bytes, except to a terminal, which they could control.
+fn print_value(global: &GlobalArgs, key: &str, value: &[u8]) -> Result<()> {
+    let mut out = stream::stdout();
+    if global.json {
+        let value = openssl::base64::encode_block(value);
+        writeln!(out, "{:#}", json!({ "key": key, "value_base64": value }))?;
+    } else if io::stdout().is_terminal() {
+        writeln!(out, "{}", sanitize::text(&String::from_utf8_lossy(value)))?;
+    } else {
+        out.write_all(value)?;
+    }
+    Ok(out.flush()?)
 }
 
 fn print_rehearsal(global: &GlobalArgs, rehearsal: &Rehearsal) -> Result<()> {
