@@ -132,6 +132,10 @@ impl Observed<'_> {
         add("the settings, which this user cannot read", &|report| {
             without_root(report, |report| !report.files.has_readable_settings())
         });
+        add("whether the backups still exist, in a folder that this user cannot read", &|report| {
+            let timer = report.and_then(|report| report.timer.as_ref());
+            timer.is_some_and(|timer| timer.has_succeeded() && timer.has_backups.is_none())
+        });
         add("the firewall's rules, which need sudo without a prompt", &|report| {
             without_root(report, |report| report.client_port.filtered_by.is_some())
         });

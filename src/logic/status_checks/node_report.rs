@@ -12,7 +12,7 @@ use crate::{
         },
         steps::{
             applied::NodeHistory,
-            backup::status::BackupEntry,
+            backup::{schedule, status::BackupEntry},
             preflight::{RECOMMENDED_FREE_KIB, disk_finding},
             verify::measurement::nearly_full,
         },
@@ -45,6 +45,7 @@ impl NodeReport {
             .var("data", cluster.data_dir.display())
             .var("backup_summary", BACKUP_SUMMARY)
             .include(include_str!("node_report.sh"))
+            .include(schedule::look_for_backups(cluster))
             .include(InstalledFiles::script())
             .include(NextStart::script())
             .include(NodeHistory::script())
@@ -56,7 +57,7 @@ impl NodeReport {
         let value = |key: &str| output.lines().find_map(|line| line.strip_prefix(key));
         Self {
             disk: value("disk ").and_then(DiskUsage::parse),
-            timer: value("timer ").and_then(TimerState::parse),
+            timer: TimerState::find_in(output),
             backup: value("backup ").and_then(|line| BackupEntry::parse(node, line)),
             files: InstalledFiles::parse(output),
             next_start: NextStart::parse(output),

@@ -150,6 +150,8 @@ pub struct TimerState {
     pub failure: Option<String>,
     /// The timer has not run yet.
     pub is_pending: bool,
+    /// Whether the node has any scheduled backup. `None` if nobody has looked, or could.
+    pub has_backups: Option<bool>,
 }
 
 impl TimerState {
@@ -157,7 +159,29 @@ impl TimerState {
     pub fn parse(line: &str) -> Option<Self> {
         let (due, result) = line.trim_end().split_once(' ')?;
         let failure = result.strip_prefix("failed").map(|reason| reason.trim().to_owned());
-        Some(Self { due_unix: due.parse().ok()?, failure, is_pending: result == "pending" })
+        Some(Self {
+            due_unix: due.parse().ok()?,
+            failure,
+            is_pending: result == "pending",
+            has_backups: None,
+        })
+    }
+
+    /// Parses the output of [`crate::logic::steps::backup::schedule::read_state`], or any other
+    /// that has its lines.
+    pub fn find_in(output: &str) -> Option<Self> {
+        let value = |key: &str| output.lines().find_map(|line| line.strip_prefix(key));
+        let has_backups = value("scheduled-backups ").map(|word| word == "present");
+        Some(Self { has_backups, ..Self::parse(value("timer ")?)? })
+    }
+
+    /// Whether the last run has saved a backup. Retention never deletes that one.
+    pub fn has_succeeded(&self) -> bool {
+        !self.is_pending && self.failure.is_none()
+    }
+
+    pub fn has_lost_backups(&self) -> bool {
+        self.has_succeeded() && self.has_backups == Some(false)
     }
 }
 

@@ -45,7 +45,7 @@ fn with_nodes(mut status: BackupStatus, nodes: &Nodes, scope: Scope) -> BackupSt
     let now = jiff::Timestamp::now().as_second();
     let results = nodes.each(|member, mut node| {
         let files = node.run(&save::list(&nodes.cluster, member, scope))?;
-        let timer = node.run(&schedule::read_state())?;
+        let timer = node.run(&schedule::read_state(&nodes.cluster))?;
         nodes.connector.kept_nodes().keep(member, node);
         Ok((&member.name, files, timer))
     });
@@ -54,7 +54,7 @@ fn with_nodes(mut status: BackupStatus, nodes: &Nodes, scope: Scope) -> BackupSt
         match result {
             Ok((name, files, timer)) => {
                 let backups = BackupEntry::parse_list(name, &files);
-                let timer = TimerState::parse(&timer);
+                let timer = TimerState::find_in(&timer);
                 if nodes.cluster.backup.expected().is_some() {
                     status.schedules.push(NodeSchedule::new(name, timer.as_ref(), backups.first()));
                 }

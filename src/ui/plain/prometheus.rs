@@ -169,7 +169,7 @@ impl Metrics<'_> {
             .map(|schedule| labeled("member", &schedule.node, u8::from(schedule.has_failed)));
         self.gauge(
             "backup_failed",
-            "Whether the node's last scheduled backup failed or is damaged, or its timer is missing.",
+            "Whether the node's last scheduled backup failed or is damaged, or its backups or its timer are missing.",
             failed.collect(),
         );
         self.gauge(

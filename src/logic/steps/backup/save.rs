@@ -99,6 +99,7 @@ pub fn list(cluster: &Cluster, member: &Member, scope: Scope) -> Script {
         .var("stem", if scope == Scope::All { &cluster_prefix } else { &member_prefix })
         .var("own", member_prefix)
         .var("ledger", BACKUP_LEDGER)
+        .var("timer", super::schedule::TIMER)
         .flag("lists_all", scope == Scope::All)
         .include(shell::VERIFY)
         .include(include_str!("list.sh"))

@@ -3,7 +3,7 @@
 use super::{save, shell};
 use crate::{
     cluster::{
-        Digest,
+        Cluster, Digest,
         backup::{AfterCommand, BackupPolicy},
     },
     logic::{
@@ -34,9 +34,20 @@ fn status_file() -> String {
     format!("{STATE_DIR}/backup")
 }
 
-/// Prints the line that [`crate::logic::survey::records::TimerState`] parses.
-pub fn read_state() -> Script {
-    Script::new(format!("cat {} 2>/dev/null || :\n", status_file()))
+/// Prints the lines that [`crate::logic::survey::records::TimerState::find_in`] parses.
+pub fn read_state(cluster: &Cluster) -> Script {
+    Script::builder()
+        .line(format!("sed 's/^/timer /' {} 2>/dev/null || :", status_file()))
+        .include(look_for_backups(cluster))
+        .build()
+}
+
+/// Prints whether the node has any scheduled backup, if the user can tell.
+pub fn look_for_backups(cluster: &Cluster) -> ScriptBuilder {
+    Script::builder()
+        .var("backup_prefix", format!("{}/{}_", cluster.backup.dir(), cluster.name))
+        .var("backup_summary", BACKUP_SUMMARY)
+        .include(include_str!("presence.sh"))
 }
 
 /// Installs the timer, or removes one that the cluster file no longer has.

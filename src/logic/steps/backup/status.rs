@@ -34,8 +34,10 @@ impl TimerState {
             return Some(found(Key::SCHEDULED_BACKUP_FAILED, Some(node), values!(reason = reason)));
         }
         let late = now_unix.saturating_sub(self.due_unix);
-        (late > GRACE_SECS)
-            .then(|| found(Key::BACKUP_OVERDUE, Some(node), values!(age = age(late))))
+        if late > GRACE_SECS {
+            return Some(found(Key::BACKUP_OVERDUE, Some(node), values!(age = age(late))));
+        }
+        self.has_lost_backups().then(|| found(Key::BACKUPS_GONE, Some(node), values!()))
     }
 }
 
@@ -174,7 +176,7 @@ pub struct NodeSchedule {
     pub node: MemberName,
     /// When the next backup is due; `None` if the node has no timer.
     pub due_unix: Option<i64>,
-    /// The last backup has failed or is damaged, or there is no timer.
+    /// The last backup has failed or is damaged, all backups are gone, or there is no timer.
     pub has_failed: bool,
     /// The timer has not run yet.
     pub is_pending: bool,
@@ -186,7 +188,8 @@ impl NodeSchedule {
         timer: Option<&TimerState>,
         newest: Option<&BackupEntry>,
     ) -> Self {
-        let has_failed = timer.is_none_or(|timer| timer.failure.is_some())
+        let has_failed = timer
+            .is_none_or(|timer| timer.failure.is_some() || timer.has_lost_backups())
             || newest.is_some_and(|backup| backup.damaged);
         let due_unix = timer.map(|timer| timer.due_unix);
         let is_pending = timer.is_some_and(|timer| timer.is_pending);
@@ -205,6 +208,7 @@ impl BackupStatus {
     ) {
         self.unreachable.retain(|(name, _)| name != node);
 
+        let newest = newest.filter(|_| timer.has_backups != Some(false));
         self.schedules.push(NodeSchedule::new(node, Some(timer), newest));
         self.warnings.extend(timer.warning(node, now_unix));
         self.backups.extend(newest.cloned());
@@ -285,6 +289,26 @@ mod tests {
         ] {
             let warning = TimerState::parse(line).unwrap().warning(&node, now);
             assert_eq!(warning.as_ref().map(Diagnosis::id), expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn backups_are_gone_only_if_one_was_saved_and_the_folder_was_seen() {
+        let node = "n1".parse().unwrap();
+        let newest = BackupEntry::parse(&node, "400 5 /b/a_scheduled.db");
+        for (output, is_gone, has_backup) in [
+            ("timer 1000 ok\nscheduled-backups absent", true, false),
+            ("timer 1000 ok\nscheduled-backups present", false, true),
+            ("timer 1000 ok", false, true),
+            ("timer 1000 pending\nscheduled-backups absent", false, false),
+        ] {
+            let mut status = BackupStatus::default();
+            status.add_summary(&node, &TimerState::find_in(output).unwrap(), newest.as_ref(), 500);
+
+            let warnings: Vec<_> = status.warnings.iter().map(Diagnosis::id).collect();
+            assert_eq!(warnings, Vec::from_iter(is_gone.then_some("backups-gone")), "{output}");
+            assert_eq!(status.schedules[0].has_failed, is_gone, "{output}");
+            assert_eq!(status.last_good().is_some(), has_backup, "{output}");
         }
     }
 
