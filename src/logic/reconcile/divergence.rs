@@ -22,8 +22,9 @@ pub(super) fn compare(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Compariso
         (cluster == existing?.id).then_some((name, *node.facts.queries.data_hash.found()?))
     });
     let members = existing.and_then(|existing| existing.members.as_ref());
-    let positions =
-        surveys.iter().filter_map(|(name, node)| Some((name, position(node.facts.running()?)?)));
+    let positions = surveys
+        .iter()
+        .filter_map(|(name, node)| Some((name, Position::of(node.facts.running()?)?)));
     Comparison::new(hashes, members.map_or(surveys.len(), Vec::len)).with_positions(positions)
 }
 

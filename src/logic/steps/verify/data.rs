@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
+
 use super::stall::Position;
 use crate::{
     base::words::list,
@@ -42,13 +44,46 @@ impl<'a> Comparison<'a> {
         self.hashes.iter().any(|(member, _)| *member == name)
     }
 
-    /// The members that have the same hash, if they are a quorum.
+    /// The members that have the same data, if they are a quorum.
     pub fn majority(&self) -> Vec<&'a MemberName> {
-        let sharing = |(_, hash): &(_, DataHash)| -> Vec<_> {
-            self.hashes.iter().filter(|(_, other)| other == hash).map(|(name, _)| *name).collect()
+        self.groups()
+            .into_iter()
+            .find(|group| group.len() >= quorum(self.members))
+            .unwrap_or_default()
+    }
+
+    /// For each member, those that have the same data, including itself. A hash covers only the
+    /// revisions that all members have, so equal hashes prove no more than a shared past.
+    fn groups(&self) -> Vec<Vec<&'a MemberName>> {
+        let trusts_positions = self.has_different_hashes() || self.has_member_left_behind();
+        let have_parted = |a, b| trusts_positions && (self.outruns(a, b) || self.outruns(b, a));
+        let sharing = |(name, hash): &(&'a MemberName, DataHash)| {
+            let same = self.hashes.iter().filter(|(_, other)| other == hash);
+            same.map(|(other, _)| *other).filter(|other| !have_parted(*name, *other)).collect()
         };
-        let mut groups = self.hashes.iter().map(sharing);
-        groups.find(|group| group.len() >= quorum(self.members)).unwrap_or_default()
+        self.hashes.iter().map(sharing).collect()
+    }
+
+    fn has_different_hashes(&self) -> bool {
+        !self.hashes.iter().map(|(_, hash)| hash).all_equal()
+    }
+
+    /// Whether a member is still at the hashed revision, and another outruns it. A member that is
+    /// applying writes can report an older revision than its index has, but one at rest cannot.
+    fn has_member_left_behind(&self) -> bool {
+        self.hashes.iter().any(|(name, hash)| {
+            self.positions.get(name).is_some_and(|at| at.revision == hash.revision)
+                && self.hashes.iter().any(|(other, _)| self.outruns(other, name))
+        })
+    }
+
+    /// Whether `member` has revisions that `other` will never get from the Raft log.
+    fn outruns(&self, member: &MemberName, other: &MemberName) -> bool {
+        let positions = self.positions.get(member).zip(self.positions.get(other));
+        positions.is_some_and(|(at, theirs)| {
+            // etcd counts an entry's revision just before it counts the entry as applied.
+            Position { revision: at.revision.saturating_sub(1), ..*at }.is_ahead_of(*theirs)
+        })
     }
 
     /// Whether every member has given a hash, and all are the same.
@@ -58,7 +93,7 @@ impl<'a> Comparison<'a> {
         self.members > 1 && agreeing.len() == self.members && self.outvoted().is_empty()
     }
 
-    /// The members whose hash differs from one that a quorum shares.
+    /// The members whose data differs from the data that a quorum shares.
     pub fn outvoted(&self) -> Vec<&'a MemberName> {
         let majority = self.majority();
         let names = self.hashes.iter().map(|(name, _)| *name);
@@ -82,15 +117,19 @@ impl<'a> Comparison<'a> {
         Some(found(Key::DATA_DIFFERS_NEWER, Some(node), values))
     }
 
-    /// Returns `None` if all hashes are equal.
+    /// Returns `None` if all members have the same data.
     pub fn finding(&self) -> Option<Diagnosis> {
-        let (_, first) = self.hashes.first()?;
-        if self.hashes.iter().all(|(_, hash)| hash == first) {
-            return None;
-        }
-
+        let groups = self.groups();
         let odd = self.outvoted();
-        let key = if odd.is_empty() { Key::DATA_DIFFERS_NO_MAJORITY } else { Key::DATA_DIFFERS };
+        let key = if !odd.is_empty() {
+            Key::DATA_DIFFERS
+        } else if groups.iter().any(|group| group.len() == self.hashes.len()) || groups.is_empty() {
+            return None;
+        } else if groups.len() == self.members && groups.iter().all(|group| group.len() == 1) {
+            Key::DATA_DIFFERS_NO_TWO
+        } else {
+            Key::DATA_DIFFERS_NO_MAJORITY
+        };
         let node = if let [only] = odd[..] { Some(only) } else { None };
         let finding = found(key, node, values!(nodes = list(&odd)));
         let nodes: Vec<_> = odd.into_iter().cloned().collect();
@@ -99,7 +138,9 @@ impl<'a> Comparison<'a> {
         let finding = self.newer_data().unwrap_or(finding);
 
         let line = |(name, data): &(&MemberName, DataHash)| {
-            format!("{name}: hash {} at revision {}", data.hash, data.revision)
+            let later = self.positions.get(name).filter(|at| at.revision > data.revision);
+            let later = later.map_or_default(|at| format!("; now at revision {}", at.revision));
+            format!("{name}: hash {} at revision {}{later}", data.hash, data.revision)
         };
         Some(finding.with_evidence(self.hashes.iter().map(line).collect()))
     }
@@ -166,6 +207,32 @@ mod tests {
             assert_eq!(remedy.contains("--move-aside n3"), !is_newer, "{remedy}");
             assert_eq!(remedy.contains("quorate restore FILE prod"), is_newer, "{remedy}");
         }
+    }
+
+    #[test]
+    fn a_shared_past_is_no_agreement() {
+        let names: Vec<MemberName> = (1..=3).map(|n| format!("n{n}").parse().unwrap()).collect();
+        // Each member has a hash at revision 11, a Raft index, and a current revision.
+        let key = |members: [(u64, u64, u64); 3]| {
+            let hashes = members.map(|(hash, ..)| DataHash { revision: 11, compacted: -1, hash });
+            let positions = members.map(|(_, index, revision)| Position { index, revision });
+            let comparison = Comparison::new(names.iter().zip(hashes), 3)
+                .with_positions(names.iter().zip(positions));
+            assert_eq!(comparison.is_unanimous(), comparison.finding().is_none());
+            comparison.finding().map(|found| (found.key, comparison.outvoted().len()))
+        };
+        let no_two = Some(("data-differs/no-two".to_owned(), 0));
+        let outvoted = Some(("data-differs".to_owned(), 1));
+
+        assert_eq!(key([(8, 9, 11), (7, 10, 21), (7, 9, 31)]), no_two);
+        assert_eq!(key([(7, 9, 11), (7, 10, 21), (7, 9, 31)]), no_two);
+        assert_eq!(key([(8, 9, 11), (7, 10, 21), (7, 9, 21)]), outvoted);
+        assert_eq!(key([(7, 9, 11), (7, 10, 21), (7, 9, 21)]), outvoted);
+
+        // Clients keep writing, and the members are asked at different moments.
+        assert_eq!(key([(8, 9, 11), (7, 19, 21), (7, 29, 31)]), outvoted);
+        assert_eq!(key([(7, 9, 11), (7, 19, 21), (7, 29, 32)]), None);
+        assert_eq!(key([(7, 19, 15), (7, 19, 21), (7, 29, 31)]), None);
     }
 
     #[test]

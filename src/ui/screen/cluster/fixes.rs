@@ -161,6 +161,11 @@ fn is_possible(cx: &Context, live: &Live, fix: &Fix) -> bool {
     let is_unmanaged = is_unmanaged(cx);
     let needs_repair =
         findings::current(cx, live).iter().any(|found| found.diagnosis.is(Key::REPAIR_FIRST));
+    let needs_restore = findings::current(cx, live).iter().any(|found| {
+        let keys =
+            [Key::DATA_DIFFERS_NO_TWO, Key::DATA_DIFFERS_NO_MAJORITY, Key::DATA_DIFFERS_NEWER];
+        keys.into_iter().any(|key| found.diagnosis.is(key))
+    });
 
     match fix {
         // After an outage, the older folder may be the only one left.
@@ -172,6 +177,7 @@ fn is_possible(cx: &Context, live: &Live, fix: &Fix) -> bool {
             false
         }
         Fix::Up | Fix::EnableTls | Fix::TakeOver { .. } if needs_repair => false,
+        Fix::TakeOver { .. } if needs_restore => false,
         Fix::EnableTls if is_unmanaged && repair_options::has_fault(cx) => false,
         Fix::Up => !has_failed(OperationKind::Apply) || repair_options::can_repair(cx, live),
         Fix::EnableTls => !has_failed(OperationKind::EnableTls),
