@@ -101,6 +101,7 @@ fn spec(dir: &Path, (name, address): &(MemberName, std::net::Ipv4Addr)) -> HostS
         accept_new_host_keys: false,
         replaced: false,
         fallback_known_hosts: None,
+        shared_known_hosts: None,
         ignores_ssh_config: true,
         jump: None,
         network: quorate::runtime::ssh::network::Network::Host,

@@ -1,6 +1,6 @@
 //! How this computer reaches a cluster's nodes and members.
 
-use std::sync::Arc;
+use std::{path::PathBuf, sync::Arc};
 
 use super::{
     cluster_file::LoadedCluster,
@@ -11,9 +11,13 @@ use crate::{
     cluster::Login,
     runtime::{
         engine::{Connector, Vault, connector::ssh::SshConnector, status::StatusReader},
-        history::paths::state_dir,
+        history::{cluster_lock::lock_path, paths::state_dir},
         practice,
-        ssh::{host_keys::FALLBACK_FILE, network::Network, prompt::Prompter},
+        ssh::{
+            host_keys::{FALLBACK_FILE, shared},
+            network::Network,
+            prompt::Prompter,
+        },
     },
 };
 
@@ -42,11 +46,18 @@ pub(crate) fn for_cluster(connector: &SshConnector, loaded: &LoadedCluster) -> S
     connector
         .with_login(loaded.cluster.login.clone())
         .with_fallback_known_hosts(loaded.file.with_file_name(FALLBACK_FILE))
+        .with_shared_known_hosts(shared_known_hosts(loaded))
         .for_practice(loaded.practice)
         .with_jump(loaded.cluster.jump.clone())
         .with_guard(disposable::guard(loaded))
         .with_network(network(loaded))
         .with_powered_off(switched_off(loaded), restart_command(loaded))
+}
+
+/// The team's host keys belong to the cluster in `cluster.lock`. A folder without a lock may be a
+/// copy for another cluster, whose machines have the same addresses in another network.
+fn shared_known_hosts(loaded: &LoadedCluster) -> Option<PathBuf> {
+    (!loaded.practice && lock_path(&loaded.file).exists()).then(|| shared::path(&loaded.file))
 }
 
 /// A reader that asks the members directly, and through `ssh` where that fails.

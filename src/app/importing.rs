@@ -18,10 +18,10 @@ use crate::{
     cluster::{Cluster, Member, backup::hide_after},
     logic::findings::{Diagnosis, Finding},
     runtime::{
-        engine::{connector::ssh::SshConnector, status::StatusReader},
+        engine::{Connector, connector::ssh::SshConnector, status::StatusReader},
         history::known,
         import::{self, Discovery, Entry, ImportError},
-        ssh::Cancel,
+        ssh::{Cancel, host_keys::shared},
     },
 };
 
@@ -119,6 +119,8 @@ impl PendingImport {
     pub(crate) fn save(&self, copy_keys: bool) -> Result<SavedCluster> {
         let ssh = &self.ssh;
         import::save(&self.found, &self.file, copy_keys.then_some(ssh))?;
+        shared::update(&self.file, &ssh.host_keys(&self.found.cluster.members))
+            .map_err(|error| ImportError::Io { path: shared::path(&self.file), error })?;
         let loaded = cluster_file::read(&self.file)?;
         known::remember(&loaded.cluster.name, &self.file)?;
 

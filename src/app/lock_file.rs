@@ -1,4 +1,4 @@
-//! Implements the engine's [`LockFile`] on top of `cluster.lock`.
+//! Implements the engine's [`LockFile`] on top of `cluster.lock` and `cluster.known_hosts`.
 
 use std::{
     io,
@@ -25,6 +25,7 @@ use crate::{
     runtime::{
         engine::{config::LockFile, status::StatusReader, vault::Listing},
         history::cluster_lock::{self, ClusterLock, LockOwner, LockedMember},
+        ssh::host_keys::shared::{self, Machine, MachineKeys},
     },
 };
 
@@ -175,6 +176,16 @@ impl LockFile for StoredLock {
             Err(error) if content.is_none() && error.kind() == io::ErrorKind::NotFound => Ok(()),
             result => result,
         }
+    }
+
+    fn share_host_keys(&self, mut machines: MachineKeys) -> io::Result<()> {
+        let content = self.content.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(lock) = content.as_ref() else { return shared::remove(&self.cluster_file) };
+        // A member that the run has left out keeps its key, until it has left the cluster too.
+        for name in lock.members.iter().filter_map(|member| member.name.parse().ok()) {
+            machines.entry(Machine::Node(name)).or_default();
+        }
+        shared::update(&self.cluster_file, &machines)
     }
 
     fn other_owner(&self, member: MemberId, cluster: ClusterId) -> Option<ClusterName> {

@@ -31,6 +31,7 @@ fn spec(server: &Hostile, folder: &tempfile::TempDir) -> HostSpec {
         accept_new_host_keys: true,
         replaced: false,
         fallback_known_hosts: None,
+        shared_known_hosts: None,
         ignores_ssh_config: true,
         jump: None,
         network: quorate::runtime::ssh::network::Network::Host,

@@ -121,6 +121,7 @@ impl Server {
             accept_new_host_keys: false,
             replaced: false,
             fallback_known_hosts: None,
+            shared_known_hosts: None,
             ignores_ssh_config: true,
             jump: None,
             network: quorate::runtime::ssh::network::Network::Host,

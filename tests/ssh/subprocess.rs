@@ -64,6 +64,7 @@ pub(crate) fn spec(user: &str) -> HostSpec {
         accept_new_host_keys: false,
         replaced: false,
         fallback_known_hosts: None,
+        shared_known_hosts: None,
         ignores_ssh_config: false,
         jump: None,
         network: quorate::runtime::ssh::network::Network::Host,

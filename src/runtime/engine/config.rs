@@ -16,6 +16,7 @@ use crate::{
         steps::{Operation, Request},
         training::course::Course,
     },
+    runtime::ssh::host_keys::shared::MachineKeys,
 };
 
 #[derive(Clone)]
@@ -69,6 +70,8 @@ pub trait LockFile: Send + Sync {
     fn read(&self) -> Option<KnownCluster>;
     /// `None` removes the file. Even if that fails, [`Self::read`] returns the new content.
     fn write(&self, known: Option<KnownCluster>) -> io::Result<()>;
+    /// Makes `cluster.known_hosts` match the lock. Call it after [`Self::write`].
+    fn share_host_keys(&self, machines: MachineKeys) -> io::Result<()>;
     /// Lets the next run drop the CAs that this one has kept for unknown clients.
     fn release_former_cas(&self) -> io::Result<()>;
     /// The cluster of another name on this computer whose lock lists this member.

@@ -11,6 +11,7 @@ use crate::{
     runtime::ssh::{
         Cancel, Host,
         connect::{AuthMethod, RootAccess},
+        host_keys::shared::MachineKeys,
     },
 };
 
@@ -61,6 +62,11 @@ pub trait Connector: Send + Sync {
     /// As [`Self::connect`].
     fn open_tunnel(&self, member: &Member, _: TunnelLogin) -> Result<Tunnel, Box<ConnectFailure>> {
         Ok(Tunnel { host: self.connect(member, &Cancel::default())?.host, address: None })
+    }
+
+    /// The machines through which `members` are reached, with the host keys that logins have verified.
+    fn host_keys(&self, _members: &[Member]) -> MachineKeys {
+        MachineKeys::new()
     }
 
     /// Where to keep root shells for later. By default, they last only as long as the result.

@@ -26,6 +26,8 @@ pub struct HostSpec {
     pub known_hosts: Option<PathBuf>,
     /// The file for new host keys if ssh's settings discard them, as Vagrant's do.
     pub fallback_known_hosts: Option<PathBuf>,
+    /// The team's host keys, for the hosts that the user's own `known_hosts` lacks.
+    pub shared_known_hosts: Option<PathBuf>,
     /// `~/.ssh/config` does not apply, as for practice machines.
     pub ignores_ssh_config: bool,
     /// Accept the key of an unknown host without asking. Does not apply to a changed key.
@@ -50,6 +52,7 @@ impl HostSpec {
             identity: login.identity,
             known_hosts: login.known_hosts,
             fallback_known_hosts: None,
+            shared_known_hosts: None,
             ignores_ssh_config: false,
             accept_new_host_keys: false,
             replaced: false,
@@ -221,6 +224,32 @@ pub enum ConnectError {
         known: Box<str>,
         /// For example `ssh-ed25519`.
         key_type: String,
+        /// The fingerprint of the presented key.
+        fingerprint: String,
+    },
+    /// The user's `known_hosts` has a different key for the host, but the team's has this one.
+    #[error(
+        "the host key of {host} has changed: {location} has another key, but {shared} has the \
+         machine's key. If a colleague has replaced the machine, remove the first of these lines"
+    )]
+    OwnHostKeyOutdated {
+        /// The host name in `known_hosts` format.
+        host: String,
+        location: EntryLocation,
+        shared: EntryLocation,
+    },
+    /// Only the team's `known_hosts` has a key for the host, and that is a different one.
+    #[error(
+        "the host key of {host} has changed: {location} has {known}, but the machine now has \
+         {fingerprint}. If a colleague has replaced it, pull the cluster folder. Otherwise, it was \
+         reinstalled, or someone is intercepting the connection; if you know why, remove that line"
+    )]
+    SharedHostKeyChanged {
+        /// The host name in `known_hosts` format.
+        host: String,
+        location: EntryLocation,
+        /// The fingerprint of the team's key.
+        known: String,
         /// The fingerprint of the presented key.
         fingerprint: String,
     },

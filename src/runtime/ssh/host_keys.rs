@@ -4,6 +4,9 @@
 //! Supports multiple names, wildcards, negation, hashed names, `[host]:port` and revoked keys.
 //! Lines that cannot be parsed are skipped.
 
+pub mod shared;
+pub mod trust;
+
 use std::{
     collections::BTreeSet,
     fs,

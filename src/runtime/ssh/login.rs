@@ -21,7 +21,11 @@ use super::{
     auth::{self, Authenticator, Needs, Recollection},
     channel_source::MAX_CONNECTIONS,
     connect::{AuthMethod, ConnectError, HostSpec},
-    host_keys::{self, KnownHosts, Verdict},
+    host_keys::{
+        self, EntryLocation, KnownHosts, Verdict,
+        shared::VerifiedKey,
+        trust::{Conflict, Trust},
+    },
     login_log::{self, printable},
     metered::MeteredSocket,
     network::Network,
@@ -72,13 +76,22 @@ pub(super) fn log_in(
         network: &spec.network,
         known_hosts: spec.known_hosts.as_deref(),
         fallback_known_hosts: spec.fallback_known_hosts.as_deref(),
+        shared_known_hosts: spec.shared_known_hosts.as_deref(),
         accept_new: spec.accept_new_host_keys,
         replaced: spec.replaced,
         jump: spec.jump.as_deref(),
     };
-    resolve_settings(spec, cancel)
-        .and_then(|settings| route.session(&settings, spec.identity.as_deref(), 0, crowded))
-        .inspect_err(|error| warn!("login failed: {}", login_log::describe(error)))
+    let settings = resolve_settings(spec, cancel);
+    let login = settings.and_then(|settings| {
+        let login = route.session(&settings, spec.identity.as_deref(), 0, crowded);
+        pool.set_verified_key(spec, login.as_ref().ok().map(|login| verified(login, &settings)));
+        login
+    });
+    login.inspect_err(|error| warn!("login failed: {}", login_log::describe(error)))
+}
+
+fn verified(login: &AuthenticatedSession, settings: &Settings) -> VerifiedKey {
+    VerifiedKey { host: settings.known_hosts_name(), key: login.key.clone() }
 }
 
 /// The settings from the cluster file, completed by `~/.ssh/config`.
@@ -118,6 +131,7 @@ struct SshRoute<'a> {
     /// The `known_hosts` path from the cluster file.
     known_hosts: Option<&'a Path>,
     fallback_known_hosts: Option<&'a Path>,
+    shared_known_hosts: Option<&'a Path>,
     accept_new: bool,
     /// The node's machine was replaced. This does not apply to jump hosts.
     replaced: bool,
@@ -189,7 +203,7 @@ impl SshRoute<'_> {
 
         // The connection may have been opened with another `known_hosts` file.
         if is_shared {
-            self.check_host_key(&read_known_hosts(settings)?, login.address, &login.key, settings)
+            self.check_host_key(&self.read_trust(settings)?, login.address, &login.key, settings)
                 .inspect_err(|_| login.session.retire())?;
         }
         Ok(login)
@@ -245,8 +259,8 @@ impl SshRoute<'_> {
     ) -> Result<AuthenticatedSession, ConnectError> {
         let is_this_computer = address.is_some_and(|peer| socket::is_own_sshd(&socket, peer));
 
-        let known_hosts = read_known_hosts(settings)?;
-        let algorithms = known_hosts.preference(&settings.known_hosts_name());
+        let trust = self.read_trust(settings)?;
+        let algorithms = trust.preference(&settings.known_hosts_name());
         let endpoint = address.map_or_else(|| settings.host.clone(), |peer| peer.to_string());
         let session = self.handshake(socket, proxy.clone(), &algorithms, &endpoint);
         log_handshake(&session, proxy.is_some());
@@ -256,7 +270,7 @@ impl SshRoute<'_> {
         })?;
 
         let key = host_key(&session, endpoint)?;
-        self.check_host_key(&known_hosts, address, &key, settings)?;
+        self.check_host_key(&trust, address, &key, settings)?;
 
         if known.password.is_none() {
             known.password = trial.recall();
@@ -306,7 +320,7 @@ impl SshRoute<'_> {
         if let Some(jump) = self.jump {
             debug!("route: the jump host {}, from the cluster file", printable(&jump.host));
             let transport = resolve_settings(jump, self.cancel)
-                .and_then(|hop| self.forward(&hop, jump.identity.as_deref(), settings, depth));
+                .and_then(|hop| self.forward(&hop, Some(jump), settings, depth));
             let hop = jump.host.clone();
             return transport.map_err(|error| ConnectError::Jump { hop, error: Box::new(error) });
         }
@@ -330,11 +344,12 @@ impl SshRoute<'_> {
         Ok(Transport { socket, address: Some(address), proxy: None })
     }
 
-    /// Opens a tunnel from the jump host `hop` to the sshd of `to`.
+    /// Opens a tunnel from the jump host `hop` to the sshd of `to`. `spec` is given for the cluster
+    /// file's jump host.
     fn forward(
         &self,
         hop: &Settings,
-        identity: Option<&Path>,
+        spec: Option<&HostSpec>,
         to: &Settings,
         depth: usize,
     ) -> Result<Transport, ConnectError> {
@@ -346,9 +361,14 @@ impl SshRoute<'_> {
 
         let route = Self { replaced: false, jump: None, ..*self };
         let kind = ChannelKind::Tunnel(to.host.clone(), to.port);
+        let identity = spec.and_then(|spec| spec.identity.as_deref());
         let mut crowded = Vec::new();
         let channel = loop {
-            let session = route.session(hop, identity, depth + 1, &crowded)?.session;
+            let login = route.session(hop, identity, depth + 1, &crowded)?;
+            if let Some(spec) = spec {
+                self.pool.set_verified_key(spec, Some(verified(&login, hop)));
+            }
+            let session = login.session;
             // If the jump host is a node too, this may be that node's own connection.
             session.keep_for_shell();
             match session.open(&kind, REQUEST_TIMEOUT) {
@@ -418,10 +438,23 @@ impl SshRoute<'_> {
         Ok(session)
     }
 
-    /// Verifies the host key. An unknown key is confirmed with the user and then saved.
+    fn read_trust(&self, settings: &Settings) -> Result<Trust, ConnectError> {
+        let read = |files: Vec<PathBuf>| {
+            KnownHosts::read(&files).map_err(|error| ConnectError::KnownHosts {
+                host: settings.known_hosts_name(),
+                reason: error.to_string(),
+            })
+        };
+        let own = settings.known_hosts.iter().chain(&settings.global_known_hosts);
+        let shared = self.shared_known_hosts.iter().map(PathBuf::from);
+        Ok(Trust { own: read(own.cloned().collect())?, shared: read(shared.collect())? })
+    }
+
+    /// Verifies the host key. An unknown key is confirmed with the user and then saved. A key from
+    /// the team's file is not saved, so that the user follows the team's later changes.
     fn check_host_key(
         &self,
-        known_hosts: &KnownHosts,
+        trust: &Trust,
         address: Option<SocketAddr>,
         key: &PublicKey,
         settings: &Settings,
@@ -438,7 +471,7 @@ impl SshRoute<'_> {
             self.prompter.report_host_key(&PresentedHostKey { status, ..presented.clone() });
         };
 
-        let verdict = known_hosts.verdict(&presented.host, key);
+        let verdict = trust.verdict(&presented.host, key);
         log_host_key(&presented, &verdict);
         let replaces = match verdict {
             Verdict::Known(location) => {
@@ -448,13 +481,8 @@ impl SshRoute<'_> {
             Verdict::Changed(_, known) if self.replaced => Some(known),
             Verdict::Changed(location, known) => {
                 report(HostKeyStatus::Changed { location: location.clone(), known: known.clone() });
-                return Err(ConnectError::HostKeyChanged {
-                    host: presented.host,
-                    location,
-                    known: known.into(),
-                    key_type: presented.key_type,
-                    fingerprint: presented.fingerprint,
-                });
+                let conflict = trust.conflict(&presented.host, key);
+                return Err(changed_key_error(presented, conflict, location, known));
             }
             Verdict::Revoked(location) => {
                 report(HostKeyStatus::Revoked(location.clone()));
@@ -465,7 +493,7 @@ impl SshRoute<'_> {
 
         report(HostKeyStatus::New);
         let is_replacement = replaces.is_some();
-        self.confirm_host_key(known_hosts, presented, replaces, settings)?;
+        self.confirm_host_key(&trust.own, presented, replaces, settings)?;
         self.save_host_key(key, settings, is_replacement)
     }
 
@@ -529,13 +557,28 @@ impl SshRoute<'_> {
     }
 }
 
-fn read_known_hosts(settings: &Settings) -> Result<KnownHosts, ConnectError> {
-    let files: Vec<PathBuf> =
-        settings.known_hosts.iter().chain(&settings.global_known_hosts).cloned().collect();
-    KnownHosts::read(&files).map_err(|error| ConnectError::KnownHosts {
-        host: settings.known_hosts_name(),
-        reason: error.to_string(),
-    })
+/// The entry at `location` has the key with the fingerprint `known`.
+fn changed_key_error(
+    PresentedHostKey { host, key_type, fingerprint, .. }: PresentedHostKey,
+    conflict: Conflict,
+    location: EntryLocation,
+    known: String,
+) -> ConnectError {
+    match conflict {
+        Conflict::Own => ConnectError::HostKeyChanged {
+            host,
+            location,
+            known: known.into(),
+            key_type,
+            fingerprint,
+        },
+        Conflict::OwnOutdated(shared) => {
+            ConnectError::OwnHostKeyOutdated { host, location, shared }
+        }
+        Conflict::Shared => {
+            ConnectError::SharedHostKeyChanged { host, location, known, fingerprint }
+        }
+    }
 }
 
 /// Creates a session that prefers these host key algorithms, and the fastest ciphers.

@@ -82,6 +82,8 @@ pub(super) fn describe(error: &ConnectError) -> String {
         | ConnectError::NoCommonAlgorithm { .. }
         | ConnectError::HostKeyUnknown { .. }
         | ConnectError::HostKeyChanged { .. }
+        | ConnectError::OwnHostKeyOutdated { .. }
+        | ConnectError::SharedHostKeyChanged { .. }
         | ConnectError::HostKeyRevoked { .. }
         | ConnectError::KnownHosts { .. }
         | ConnectError::LoginRefused { .. }

@@ -15,7 +15,8 @@ use tracing::debug;
 use super::{
     Cancel,
     auth::Needs,
-    connect::{AuthMethod, ConnectError},
+    connect::{AuthMethod, ConnectError, HostSpec},
+    host_keys::shared::VerifiedKey,
     keys::KeyCache,
     login_history::{LAPSE_PAUSE, LoginHistory},
     passwords::Passwords,
@@ -35,6 +36,8 @@ pub struct LoginPool {
     pub(super) keys: KeyCache,
     pub(super) passwords: Passwords,
     history_folder: Option<PathBuf>,
+    /// By SSH destination and port. A login that fails removes its entry.
+    verified_keys: Mutex<BTreeMap<(String, Option<u16>), VerifiedKey>>,
     slots: Mutex<BTreeMap<String, Slot>>,
     turns: Turns,
 }
@@ -98,6 +101,21 @@ impl LoginPool {
     /// `history_folder` keeps what later commands need to know about these logins.
     pub fn new(keys: KeyCache, history_folder: Option<PathBuf>) -> Self {
         Self { keys, history_folder, ..Self::default() }
+    }
+
+    /// The host key of the last login with `spec`, unless that login has failed.
+    pub fn verified_key(&self, spec: &HostSpec) -> Option<VerifiedKey> {
+        let keys = self.verified_keys.lock().unwrap_or_else(PoisonError::into_inner);
+        keys.get(&(spec.host.clone(), spec.port)).cloned()
+    }
+
+    pub(super) fn set_verified_key(&self, spec: &HostSpec, key: Option<VerifiedKey>) {
+        let mut keys = self.verified_keys.lock().unwrap_or_else(PoisonError::into_inner);
+        let destination = (spec.host.clone(), spec.port);
+        match key {
+            Some(key) => keys.insert(destination, key),
+            None => keys.remove(&destination),
+        };
     }
 
     pub(super) fn sudo_history(&self, destination: &str) -> Option<LoginHistory> {

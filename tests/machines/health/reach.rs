@@ -31,6 +31,7 @@ pub(super) fn in_terminal(lab: &Lab, arguments: &[&str]) -> Session {
 fn status_without_login(lab: &Lab, cluster: &Scenario<'_>) -> RunOutput {
     let [known, aside] = ["known_hosts", "aside"].map(|name| lab.dir().join(name));
     fs::rename(&known, &aside).expect("the host keys");
+    fs::remove_file(cluster.path("cluster.known_hosts")).expect("the team's host keys");
     let status = cluster.run(&["status"]);
     fs::rename(&aside, &known).expect("the host keys");
     status

@@ -18,6 +18,7 @@ use crate::{
             Cancel, Host, HostError,
             connect::{ConnectError, HostSpec},
             etcd_login::{EtcdLogin, LoginHost},
+            host_keys::shared::{Machine, MachineKeys},
             keys::KeyCache,
             network::Network,
             pool::LoginPool,
@@ -58,6 +59,7 @@ pub struct SshConnector {
     /// The cluster file's jump host.
     jump: Option<String>,
     fallback_known_hosts: Option<PathBuf>,
+    shared_known_hosts: Option<PathBuf>,
     ignores_ssh_config: bool,
     /// Only for machines that were confirmed as disposable.
     guard: Option<MachineGuard>,
@@ -79,6 +81,7 @@ impl SshConnector {
             network: Network::Host,
             jump: None,
             fallback_known_hosts: None,
+            shared_known_hosts: None,
             ignores_ssh_config: false,
             guard: None,
             kept_nodes: None,
@@ -122,6 +125,12 @@ impl SshConnector {
         Self { fallback_known_hosts: Some(file), ..self }
     }
 
+    /// Also trusts the host keys in `file`, which the team shares.
+    #[must_use]
+    pub fn with_shared_known_hosts(self, file: Option<PathBuf>) -> Self {
+        Self { shared_known_hosts: file, ..self }
+    }
+
     /// Ignores `~/.ssh/config` for practice machines, which a `Host *` could lock out.
     #[must_use]
     pub fn for_practice(self, is_practice: bool) -> Self {
@@ -153,6 +162,7 @@ impl SshConnector {
             network: self.network.clone(),
             jump: self.jump.clone(),
             fallback_known_hosts: self.fallback_known_hosts.clone(),
+            shared_known_hosts: self.shared_known_hosts.clone(),
             ignores_ssh_config: self.ignores_ssh_config,
             guard: self.guard.clone(),
             kept_nodes: None,
@@ -165,6 +175,7 @@ impl SshConnector {
         Self {
             etcd_login: Arc::default(),
             jump: None,
+            shared_known_hosts: None,
             guard: None,
             ..self.with_login(self.login.clone())
         }
@@ -273,6 +284,7 @@ impl SshConnector {
         HostSpec {
             network: self.network.clone(),
             fallback_known_hosts: self.fallback_known_hosts.clone(),
+            shared_known_hosts: self.shared_known_hosts.clone(),
             ignores_ssh_config: self.ignores_ssh_config,
             ..HostSpec::for_member(&self.login, member)
         }
@@ -320,6 +332,18 @@ impl Connector for SshConnector {
         }?;
         let address = ssh.connection_info.address.map(|address| address.ip());
         Ok(Tunnel { host: self.with_etcd_login(ssh, &cancel), address })
+    }
+
+    fn host_keys(&self, members: &[Member]) -> MachineKeys {
+        let mut keys = MachineKeys::new();
+        for member in members {
+            let spec = self.login_spec(member);
+            keys.insert(Machine::Node(member.name.clone()), self.pool.verified_key(&spec));
+            if let Some(jump) = &spec.jump {
+                keys.insert(Machine::JumpHost, self.pool.verified_key(jump));
+            }
+        }
+        keys
     }
 
     fn kept_nodes(&self) -> KeptNodes {

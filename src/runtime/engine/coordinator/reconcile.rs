@@ -398,7 +398,16 @@ impl Coordinator {
 
         let Some(lock) = &self.config.lock else { return };
         let is_removal = known.is_none();
-        match lock.write(known) {
+        let written = lock.write(known);
+        // Everyone can still accept the keys for themselves, so a read-only folder is no fault.
+        if let Some(connector) = &self.connector
+            && let Err(error) =
+                lock.share_host_keys(connector.host_keys(&self.config.cluster.members))
+        {
+            tracing::warn!(%error, "failed to share the host keys");
+        }
+
+        match written {
             Ok(()) => {}
             Err(error) if is_removal => self.warn_of_lock(lock_not_removed(&lock.path(), &error)),
             Err(error) => self.warn_of_lock(lock_not_written(&lock.path(), &error)),

@@ -4,6 +4,7 @@ use crate::{
     cluster::MemberName,
     logic::{
         findings::{Diagnosis, Key, found, values},
+        script::quote,
         steps::node_lock::{Holder, NodeLock},
     },
     runtime::{
@@ -38,7 +39,17 @@ fn login_finding(
             let values = values!(reason = reason, command = fingerprint_command(key_type));
             return found(Key::HOST_KEY_UNKNOWN, Some(node), values);
         }
-        ConnectError::HostKeyChanged { .. } if is_jump_host => Key::HOST_KEY_CHANGED_JUMP_HOST,
+        ConnectError::OwnHostKeyOutdated { host, location, .. } => {
+            let file = location.file.to_string_lossy();
+            let values = values!(reason = reason, host = quote(host), file = quote(&file));
+            return found(Key::HOST_KEY_CHANGED_BY_TEAM, Some(node), values);
+        }
+        ConnectError::HostKeyChanged { .. } | ConnectError::SharedHostKeyChanged { .. }
+            if is_jump_host =>
+        {
+            Key::HOST_KEY_CHANGED_JUMP_HOST
+        }
+        ConnectError::SharedHostKeyChanged { .. } => Key::HOST_KEY_CHANGED_IN_FOLDER,
         ConnectError::HostKeyChanged { .. } => Key::HOST_KEY_CHANGED,
         ConnectError::HostKeyRevoked { .. } => Key::HOST_KEY_REVOKED,
         ConnectError::KnownHosts { .. } => Key::KNOWN_HOSTS,
