@@ -152,6 +152,13 @@ mod tests {
     }
 
     #[test]
+    fn the_first_version_of_the_file_keeps_its_keys() {
+        let stored = include_str!("../../../../tests/fixtures/0.10-dev/cluster.known_hosts");
+        let machines = [node("n1", None), node("n2", None), (Machine::JumpHost, None)].into();
+        assert!(updated(stored, &machines).unwrap().lines().skip(2).eq(stored.lines().skip(2)));
+    }
+
+    #[test]
     fn the_file_is_a_known_hosts_file_and_is_written_only_for_a_change() {
         let dir = tempfile::tempdir().unwrap();
         let cluster_file = dir.path().join("prod.toml");
