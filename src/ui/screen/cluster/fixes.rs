@@ -147,10 +147,18 @@ fn urgency(cx: &Context, found: &Diagnosis, fix: &Fix) -> Urgency {
         Fix::Up | Fix::RecoverWithout { .. } | Fix::RestoreWithout { .. } => Urgency::Conditional,
         // The CA may be a company's.
         Fix::NewCa if !cx.capabilities.renew => Urgency::Conditional,
+        // A restore needs the takeover, but the user has to save the members' data before both.
+        Fix::TakeOver { .. } if needs_restore(cx) => Urgency::Conditional,
         Fix::Connect if found.is(Key::APPLICATION_LOCKED_OUT_LATER) => Urgency::Prerequisite,
         _ if found.is_blocker() => Urgency::Fault,
         _ => Urgency::Warning,
     }
+}
+
+/// Whether the members' data differs in a way that no majority can repair.
+fn needs_restore(cx: &Context) -> bool {
+    let keys = [Key::DATA_DIFFERS_NO_TWO, Key::DATA_DIFFERS_NO_MAJORITY, Key::DATA_DIFFERS_NEWER];
+    cx.run.diagnoses().iter().any(|found| keys.into_iter().any(|key| found.is(key)))
 }
 
 /// Leaves out what this screen cannot do, and what *Try again* does already.
@@ -161,11 +169,6 @@ fn is_possible(cx: &Context, live: &Live, fix: &Fix) -> bool {
     let is_unmanaged = is_unmanaged(cx);
     let needs_repair =
         findings::current(cx, live).iter().any(|found| found.diagnosis.is(Key::REPAIR_FIRST));
-    let needs_restore = findings::current(cx, live).iter().any(|found| {
-        let keys =
-            [Key::DATA_DIFFERS_NO_TWO, Key::DATA_DIFFERS_NO_MAJORITY, Key::DATA_DIFFERS_NEWER];
-        keys.into_iter().any(|key| found.diagnosis.is(key))
-    });
 
     match fix {
         // After an outage, the older folder may be the only one left.
@@ -177,7 +180,6 @@ fn is_possible(cx: &Context, live: &Live, fix: &Fix) -> bool {
             false
         }
         Fix::Up | Fix::EnableTls | Fix::TakeOver { .. } if needs_repair => false,
-        Fix::TakeOver { .. } if needs_restore => false,
         Fix::EnableTls if is_unmanaged && repair_options::has_fault(cx) => false,
         Fix::Up => !has_failed(OperationKind::Apply) || repair_options::can_repair(cx, live),
         Fix::EnableTls => !has_failed(OperationKind::EnableTls),
