@@ -1,9 +1,11 @@
 //! Finds the keys that a copy of a cluster's folder lacks, such as a git clone.
 
+pub(crate) mod application;
 pub(crate) mod folder;
 pub(crate) mod ignore;
 pub(crate) mod previous;
 pub(crate) mod search;
+mod stand_in;
 
 use std::{
     fmt, io,
@@ -15,7 +17,8 @@ use crate::{
     base::words::capitalize,
     cluster::{MemberName, Secret},
     logic::{
-        findings::{Key, found, values},
+        findings::{Diagnosis, Key, found, values},
+        side_ports::{METRICS_URL, metrics_port},
         survey::endpoint::is_all_plain,
     },
     pki::{client::Client, files, pem, root_user},
@@ -137,6 +140,24 @@ pub(crate) fn can_connect(loaded: &LoadedCluster, missing: &[MissingKey]) -> boo
 pub(crate) fn require_all(loaded: &LoadedCluster) -> Result<(), KeyError> {
     let missing = missing(loaded);
     if missing.is_empty() { Ok(()) } else { Err(KeyError::new(&missing, [fetch_advice(loaded)])) }
+}
+
+/// For `status`, which needs no key if the members have a metrics port.
+pub(crate) fn require_way_in(loaded: &LoadedCluster) -> Result<(), KeyError> {
+    let missing = missing(loaded);
+    if can_connect(loaded, &missing) || metrics_port(&loaded.cluster.etcd).is_some() {
+        return Ok(());
+    }
+
+    // Any one key would do, so the others are no further reasons.
+    let needed = roles_without_key(loaded, &missing);
+    let first = Vec::from_iter(missing.into_iter().find(|key| needed.contains(&key.pair.role)));
+    Err(KeyError::new(&first, [no_way_in().remedy_for(&loaded.argument())]))
+}
+
+/// The finding of `status` if it has neither a key nor a metrics port.
+pub(crate) fn no_way_in() -> Diagnosis {
+    found(Key::KEY_MISSING_MONITOR, None, values!(urls = METRICS_URL))
 }
 
 /// The advice for a command that contacts no node.

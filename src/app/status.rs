@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{
     base::words::list,
-    cluster::{Identity, Member, MemberName},
+    cluster::{CLIENT_PORT, Identity, Member, MemberName},
     logic::{
         connect::{Client, client_status::ClientStatus, members_ca::MembersCa},
         findings::{Diagnosis, FindingId, Findings, Key, Occasion, decide, found, values},
@@ -60,6 +60,8 @@ pub(crate) struct StatusReport {
     pub applications: Vec<(Client, &'static str)>,
     /// The practice machines are switched off, so no member was asked.
     pub is_switched_off: bool,
+    /// The port at which the members were asked.
+    pub port: u16,
     /// Caveats about how the members were asked, as sentences.
     pub notes: Vec<String>,
     /// What could not be checked, such as for lack of sudo, as sentences.
@@ -206,6 +208,9 @@ fn query_with_warning_days(
     if can_prompt && ssh.has_prompted() {
         reports.extend(start_reports(loaded).map_or_default(|pending| pending.finish(&status)));
     }
+    if vault.keyless_port().is_some() {
+        notes.extend(status.metrics_port_notes(&served));
+    }
     notes.extend(unseen_disks(loaded, &status, &reports));
     notes.extend(status.unconfirmed_outage_note());
 
@@ -224,7 +229,8 @@ fn query_with_warning_days(
         now_unix,
         warning_days,
     };
-    let (mut detected, unchecked) = evidence.findings(member_warnings, &mut backups);
+    let (mut detected, mut unchecked) = evidence.findings(member_warnings, &mut backups);
+    unchecked.extend(status.unchecked_links());
     backups.warnings = decide(backups.warnings, Occasion::Status).to_vec();
     if depth >= Depth::Verdict {
         detected.extend(evidence.blind_spots(&backups));
@@ -240,6 +246,7 @@ fn query_with_warning_days(
         backups,
         applications: trust.application_states(vault.applications()),
         is_switched_off,
+        port: vault.keyless_port().unwrap_or(CLIENT_PORT),
         notes,
         unchecked,
         warnings: warnings.for_cluster(&argument),

@@ -1,9 +1,11 @@
 //! Interprets a poll: whether clients can write, and how many more members can fail.
 
+mod links;
 pub mod monitoring;
 mod no_answer;
 mod obstacle;
 mod reach;
+mod revisions;
 mod strangers;
 pub mod verdict;
 
@@ -14,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use self::verdict::{ClusterHealth, Tally};
 pub use self::{
+    links::Link,
     no_answer::{DownCause, NoAnswer, NoAnswerKind},
     obstacle::Obstacle,
     reach::Reach,
@@ -110,6 +113,7 @@ impl MemberStatus {
         self.needs_login()
             || self.fails_with(NoAnswerKind::OutOfReach)
             || self.fails_with(NoAnswerKind::NoRoute)
+            || self.fails_with(NoAnswerKind::NoMetrics)
             || self.fails_with(NoAnswerKind::LocalCertificate)
     }
 
@@ -117,6 +121,7 @@ impl MemberStatus {
     fn is_down(&self) -> bool {
         self.fails_with(NoAnswerKind::NotListening)
             || self.fails_with(NoAnswerKind::Hung)
+            || self.fails_with(NoAnswerKind::BrokenTls)
             || self.has_expired()
     }
 
@@ -141,6 +146,7 @@ impl MemberStatus {
                     && ours.lacks_gateway == theirs.lacks_gateway
                     && ours.has_other_ca == theirs.has_other_ca
                     && ours.members == theirs.members
+                    && ours.missing_revisions.is_some() == theirs.missing_revisions.is_some()
             }
             (Err(ours), Err(theirs)) => ours == theirs,
             _ => false,
@@ -212,6 +218,7 @@ impl Status {
     /// Whether this poll shows what `earlier` showed.
     pub fn has_same_state(&self, earlier: &Self) -> bool {
         self.members.len() == earlier.members.len()
+            && self.cut_links() == earlier.cut_links()
             && self.members.iter().zip(&earlier.members).all(|(now, then)| now.has_same_state(then))
     }
 
@@ -245,6 +252,11 @@ impl Status {
         self.members.iter().filter_map(|member| member.response.as_ref().ok())
     }
 
+    /// The answers of the members that are up.
+    fn serving(&self) -> impl Iterator<Item = &MemberAnswer> {
+        self.answers().filter(|seen| seen.serves_reads)
+    }
+
     /// Whether an alarm, a full database or a stall blocks writes, even with a quorum.
     pub fn has_alarm(&self) -> bool {
         self.is_full() || verdict::refuses_writes(&self.answers().collect::<Vec<_>>())
@@ -271,7 +283,8 @@ impl Status {
 
         let stall = stall::finding(&self.answers().collect::<Vec<_>>());
         let space = self.nearly_full().map(nearly_full_finding);
-        stall.into_iter().chain(space).chain(learners).chain(self.former_cluster()).collect()
+        let faults = [stall, self.revision_finding(), self.link_finding(), space];
+        faults.into_iter().flatten().chain(learners).chain(self.former_cluster()).collect()
     }
 
     /// The members that have answered only to the certificates on their nodes.
@@ -295,14 +308,14 @@ impl Status {
         self.members.iter().all(MemberStatus::has_expired)
     }
 
+    /// No member completes a TLS handshake, so no client can connect.
+    fn has_broken_tls(&self) -> bool {
+        self.members.iter().all(|member| member.fails_with(NoAnswerKind::BrokenTls))
+    }
+
     /// etcd refused a read because the certificate's user lacks the permission.
     pub fn has_authentication(&self) -> bool {
         self.answers().any(MemberAnswer::is_denied)
-    }
-
-    /// How many more members may fail before writes stop.
-    pub fn spare_voters(&self) -> usize {
-        self.count_voters(MemberStatus::is_up).saturating_sub(quorum(self.voters()))
     }
 
     pub fn verdict(&self) -> ClusterHealth {
@@ -315,7 +328,7 @@ impl Status {
             unknown: self.members.iter().filter(|member| member.is_unknown()).count(),
             has_fault: !self.members.iter().all(serves),
             is_simultaneous: true,
-            refuses_writes: self.has_alarm() || self.has_expired(),
+            refuses_writes: self.has_alarm() || self.has_expired() || self.has_broken_tls(),
         };
         tally.health()
     }
@@ -350,7 +363,10 @@ impl Status {
     /// `if_isolated` follows the names of members that respond, but have no quorum.
     fn describe(&self, if_isolated: &str) -> [String; 2] {
         match self.health() {
-            Health::Healthy => healthy_sentences(self.voters()),
+            Health::Healthy => {
+                let [all_up, tolerance] = healthy_sentences(self.voters());
+                self.describe_links(&all_up).unwrap_or([all_up, tolerance])
+            }
             Health::Degraded if self.members.iter().any(|member| member.stall().is_some()) => {
                 let stalled = self.members.iter().filter(|member| member.stall().is_some());
                 let names: Vec<_> = stalled.map(|member| &member.name).collect();
@@ -419,6 +435,10 @@ impl Status {
         if self.has_expired() {
             return "No client can connect: the members' certificates have expired.".to_owned();
         }
+        if self.has_broken_tls() {
+            return "No client can connect: the members cannot load their certificates or keys."
+                .to_owned();
+        }
         self.why_no_quorum()
     }
 
@@ -455,6 +475,8 @@ fn describe_fault<'a>(unavailable: &[&MemberStatus], if_isolated: &'a str) -> &'
 
     if all_fail_with(NoAnswerKind::NotListening) {
         by_count("is down", "are down")
+    } else if all_fail_with(NoAnswerKind::BrokenTls) {
+        by_count("cannot load its certificate or key", "cannot load their certificates or keys")
     } else if all_fail_with(NoAnswerKind::FormerCluster) {
         by_count("still serves old data", "still serve old data")
     } else if all_fail_with(NoAnswerKind::Stranger) {
@@ -529,6 +551,7 @@ pub(crate) mod tests {
         let unavailable = || no_answer(NoAnswerKind::TimedOut);
         let no_login = || no_answer(NoAnswerKind::NeedsLogin);
         let expired = || no_answer(NoAnswerKind::Expired);
+        let broken_tls = || no_answer(NoAnswerKind::BrokenTls);
 
         let cases = [
             (vec![up(); 5], Health::Healthy, "All five members are up. You can lose two."),
@@ -578,6 +601,16 @@ pub(crate) mod tests {
                 vec![expired(); 3],
                 Health::NoWrites,
                 "No client can connect: the members' certificates have expired.",
+            ),
+            (
+                vec![up(), up(), broken_tls()],
+                Health::Degraded,
+                "n3 cannot load its certificate or key. Writes still work, but no other member may fail.",
+            ),
+            (
+                vec![broken_tls(); 3],
+                Health::NoWrites,
+                "No client can connect: the members cannot load their certificates or keys.",
             ),
             (
                 vec![no_login(); 3],

@@ -8,7 +8,7 @@ use crate::{
         connect::Expiry,
         findings::{Diagnosis, Fix, Key, found, values},
     },
-    pki::{Bundle, client::Client, credentials::read_pair, files, root_user},
+    pki::{Bundle, client::Client, files, pem, root_user},
     runtime::history::connections,
 };
 
@@ -42,11 +42,15 @@ pub(crate) fn list(loaded: &LoadedCluster) -> io::Result<Vec<ClientCertificate>>
     let clients = Client::ALL.map(|client| (client.file(), client.pair(cluster), RenewedBy::Renew));
     let root = (root_user::FILE, root_user::pair(cluster), RenewedBy::IssueRootUser);
     let beside_ca = clients.into_iter().chain([root]).filter_map(|(label, paths, renewed_by)| {
-        let pair = read_pair(&paths)?;
+        // A monitoring host has the certificate without its key.
+        let [certificate, _] = paths;
+        let mut chain = pem::certificates(&files::read(&certificate).ok()?).ok()?.into_iter();
         let ca =
             files::read(loaded.cluster.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca))
                 .ok()?;
-        let end_unix = Bundle::read(&ca, &pair.cert_pem, &pair.key_pem).ok()?.ends()?;
+        let end_unix =
+            Bundle::of(pem::certificates(&ca).ok()?, chain.next()?, chain.collect(), None)
+                .ends()?;
         Some(ClientCertificate { label: label.to_owned(), end_unix, renewed_by })
     });
     Ok(connected.chain(beside_ca).collect())

@@ -49,7 +49,10 @@ pub(crate) fn read(
             end_unix: bundle.ends()?,
             ca_end_unix: bundle.ca_ends(),
             folder,
-            local_end_unix: Bundle::of(cas, local, Vec::new(), None).ends(),
+            // Without its key, this computer does not connect with the folder's certificate.
+            local_end_unix: Bundle::of(cas, local, Vec::new(), None)
+                .ends()
+                .filter(|_| !vault.lacks_members_keys()),
         })
     };
     ServedCertificates(chains.into_iter().filter_map(compare).collect())

@@ -1,10 +1,11 @@
 //! Keeps monitoring alive after a pull has brought a renewed certificate without its key.
 //!
-//! The members accept the previous certificate until it expires, so `status` keeps a copy of it.
+//! The members accept the previous certificate until it expires, so `status` keeps a copy of it. A
+//! cluster without a metrics port, or whose firewall blocks that port, has no other way in.
 
 use std::{fs, io, path::PathBuf};
 
-use super::{LocalPair, MissingKey, is_set_up, local_pairs, missing, roles_without_key};
+use super::{LocalPair, MissingKey, is_set_up, local_pairs, missing, roles_without_key, stand_in};
 use crate::{
     app::cluster_file::LoadedCluster,
     base::atomic_file,
@@ -12,11 +13,10 @@ use crate::{
     logic::{
         connect::Expiry,
         findings::{Diagnosis, Key, values, warning},
+        side_ports::{METRICS_URL, metrics_port},
     },
-    pki::{Bundle, files, inspect::SOON, pem, trust},
-    runtime::{
-        engine::vault::key_gaps::StandIn, fetch::installed::Role, history::paths::state_dir,
-    },
+    pki::{files, inspect::SOON, pem},
+    runtime::history::paths::state_dir,
 };
 
 /// Keeps a copy of each certificate whose key is here.
@@ -31,7 +31,8 @@ pub(crate) fn save_current(loaded: &LoadedCluster) {
     }
 }
 
-/// Lets a saved certificate stand in for one whose key is not here. Returns the finding about that.
+/// Lets a saved certificate stand in for one whose key is not here. Returns the finding about that,
+/// unless the metrics port takes over once the certificate has expired.
 pub(crate) fn fall_back(loaded: &mut LoadedCluster) -> Option<Diagnosis> {
     let now_unix = jiff::Timestamp::now().as_second();
     let missing = missing(loaded);
@@ -40,23 +41,19 @@ pub(crate) fn fall_back(loaded: &mut LoadedCluster) -> Option<Diagnosis> {
     let mut ends = Vec::new();
     for MissingKey { pair, .. } in missing {
         if needed.contains(&pair.role)
-            && let Some((stand_in, end_unix)) = load(loaded, &pair)
+            && let Ok(copy) = copy_path(&pair)
+            && let Some((saved, end_unix)) = stand_in::read(loaded, pair.role, &copy, &pair.key)
             && end_unix > now_unix
         {
-            let stand_ins = &mut loaded.stand_ins;
-            let slot = if pair.role == Role::Client {
-                &mut stand_ins.client
-            } else {
-                &mut stand_ins.member
-            };
-            *slot = Some(stand_in);
+            stand_in::set(loaded, pair.role, saved);
             ends.push(end_unix);
         }
     }
 
     let expiry = Expiry { end_unix: ends.into_iter().min()?, now_unix };
     let key = if expiry.is_within(SOON) { Key::KEY_MISSING_SOON } else { Key::KEY_OUTDATED };
-    Some(warning(key, None, values!(expiry = expiry)).for_cluster(&loaded.argument()))
+    let finding = warning(key, None, values!(expiry = expiry, urls = METRICS_URL));
+    metrics_port(&loaded.cluster.etcd).is_none().then(|| finding.for_cluster(&loaded.argument()))
 }
 
 fn copy_path(pair: &LocalPair) -> io::Result<PathBuf> {
@@ -82,18 +79,4 @@ fn save(pair: &LocalPair) -> io::Result<()> {
         fs::create_dir_all(folder)?;
     }
     atomic_file::write(&path, &text)
-}
-
-/// The saved pair and its expiry, if it is from the folder's present CA.
-fn load(loaded: &LoadedCluster, pair: &LocalPair) -> Option<(StandIn, i64)> {
-    let client_ca = loaded.cluster.etcd.client_ca.as_ref().filter(|_| pair.role == Role::Client);
-    let ca = files::read_pem(client_ca.unwrap_or(&loaded.cluster.tls.ca)).ok()?;
-    let certificate = files::read(&copy_path(pair).ok()?).ok()?;
-    let key = Secret::new(files::read_pem(&pair.key).ok()?);
-    if !pem::is_key_of(&key, &certificate) || trust::signers(&ca, &certificate).is_empty() {
-        return None;
-    }
-
-    let end_unix = Bundle::read(&ca, &certificate, &key).ok()?.ends()?;
-    Some((StandIn { certificate: String::from_utf8(certificate).ok()?, key }, end_unix))
 }

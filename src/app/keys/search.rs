@@ -1,10 +1,11 @@
 //! Looks for a folder's missing keys on the nodes, and copies them once the user agrees.
 
-use std::path::Path;
+use std::{collections::BTreeMap, path::Path};
 
-use super::{MissingKey, file_name, ignore::place, roles_without_key};
+use super::{MissingKey, file_name, ignore::place, roles_without_key, stand_in};
 use crate::{
     app::{FailedTo, Result, certificates::renewal::Renewal, cluster_file::LoadedCluster},
+    base::words::list,
     cluster::{MemberName, Secret},
     pki::{Set, root_user},
     runtime::{
@@ -55,7 +56,7 @@ impl KeySearch {
 
     /// Why some keys cannot be copied, in sentences.
     pub(crate) fn obstacles(&self, loaded: &LoadedCluster) -> Vec<String> {
-        let mut sentences = Vec::new();
+        let mut sentences = self.failures();
         for sentence in self.unavailable.iter().flat_map(|key| self.explain(loaded, key)) {
             if !sentences.contains(&sentence) {
                 sentences.push(sentence);
@@ -64,24 +65,37 @@ impl KeySearch {
         sentences
     }
 
+    /// One sentence for each reason why nodes with an unavailable key could not be asked.
+    fn failures(&self) -> Vec<String> {
+        let is_needed = |node: &MemberName| {
+            let mut owners = self.unavailable.iter().map(|key| key.pair.owner.as_ref());
+            owners.any(|owner| owner.is_none_or(|owner| owner == node))
+        };
+        let mut by_reason: BTreeMap<String, Vec<&MemberName>> = BTreeMap::new();
+        for error in self.inventory.failures.iter().filter(|error| is_needed(&error.node)) {
+            by_reason.entry(error.failure.to_string()).or_default().push(&error.node);
+        }
+
+        let describe = |(reason, nodes): (String, Vec<_>)| {
+            let their = if nodes.len() == 1 { "its" } else { "their" };
+            format!("{} could not be asked for {their} keys: {reason}.", list(&nodes))
+        };
+        by_reason.into_iter().map(describe).collect()
+    }
+
     fn explain(&self, loaded: &LoadedCluster, key: &MissingKey) -> Vec<String> {
         let owner = key.pair.owner.as_ref();
         let should_have = |node: &MemberName| owner.is_none_or(|owner| owner == node);
         let failures = self.inventory.failures.iter().filter(|error| should_have(&error.node));
-        let mut sentences: Vec<_> = failures
-            .map(|error| {
-                format!("{} could not be asked for its keys: {}.", error.node, error.failure)
-            })
-            .collect();
-
+        let failed = failures.count();
         let expected = if owner.is_some() { 1 } else { loaded.cluster.members.len() };
-        if sentences.len() == expected {
-            return sentences;
+        if failed == expected {
+            return Vec::new();
         }
 
         let certificate = file_name(&key.pair.certificate);
-        let nobody = if sentences.is_empty() { "No node" } else { "No other node" };
-        sentences.push(format!("{nobody} has the key of {certificate}."));
+        let nobody = if failed == 0 { "No node" } else { "No other node" };
+        let mut sentences = vec![format!("{nobody} has the key of {certificate}.")];
 
         let is_other = |pair: &InstalledPair| {
             pair.role == Some(key.pair.role) && should_have(&pair.member.name)
@@ -119,10 +133,7 @@ impl KeySearch {
                 continue;
             };
             let certificate = String::from_utf8_lossy(&pair.certificate).into_owned();
-            let stand_ins = &mut loaded.stand_ins;
-            let slot =
-                if *role == Role::Client { &mut stand_ins.client } else { &mut stand_ins.member };
-            *slot = Some(StandIn { certificate, key });
+            stand_in::set(loaded, *role, StandIn { certificate, key });
             report.push(format!(
                 "Connecting with {} from {}, which is not saved.",
                 pair.key_path, pair.member.name

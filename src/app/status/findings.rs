@@ -113,7 +113,10 @@ impl Evidence<'_> {
         };
         // This computer may get a login for a new member only with the newer folder.
         let is_new = |node: &MemberName| self.vault.files_for(node).is_none();
-        let mut all = backups.unreachable_warnings(|node| is_down(node) || is_new(node));
+        // A monitor needs no login. Its output still says that the nodes could not be asked.
+        let is_monitor = self.vault.lacks_members_keys();
+        let mut all =
+            backups.unreachable_warnings(|node| is_monitor || is_down(node) || is_new(node));
 
         if trust.is_refused && trust.local_faults.is_empty() {
             all.push(found(Key::OTHER_CERTIFICATES, None, values!()));
@@ -121,7 +124,7 @@ impl Evidence<'_> {
         let was_not_asked =
             |member: &MemberStatus| member.fails_with(NoAnswerKind::LocalCertificate);
         if status.members.iter().any(was_not_asked) && !keys::missing(loaded).is_empty() {
-            all.push(found(Key::KEY_MISSING, None, values!()));
+            all.push(keys::no_way_in());
         }
         all
     }

@@ -13,7 +13,7 @@ use crate::{
         self, Exit,
         certificates::client_expiry,
         cluster_file::LoadedCluster,
-        keys::previous,
+        keys::{application, previous, require_way_in},
         machines::restart_command,
         status::{Depth, StatusReport},
     },
@@ -47,10 +47,19 @@ struct Summary {
 pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
     let mut loaded = load_cluster(global, &args.target)?;
     let connector = plain_connector(global, &loaded, false);
-    let outdated_key = if args.target.copy_keys { None } else { previous::fall_back(&mut loaded) };
-    // Without a key, the metrics say that the status is unknown, so that an alert can fire.
-    let need = if args.prometheus { Need::None } else { Need::Any };
-    keys::obtain(global, &args.target, &mut loaded, &connector, need)?;
+    let outdated_key = if args.target.copy_keys {
+        let need = if args.prometheus { Need::None } else { Need::Any };
+        keys::obtain(global, &args.target, &mut loaded, &connector, need)?;
+        None
+    } else {
+        application::borrow(&mut loaded);
+        let outdated_key = previous::fall_back(&mut loaded);
+        // Without a way in, the metrics say that the status is unknown, so that an alert can fire.
+        if !args.prometheus {
+            require_way_in(&loaded).map_err(app::Error::from)?;
+        }
+        outdated_key
+    };
     previous::save_current(&loaded);
 
     let depth = if args.prometheus || global.quiet { Depth::Verdict } else { Depth::Causes };
@@ -62,9 +71,9 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
     }
 
     let tunnel_note = if global.json || global.verbose {
-        report.status.tunnel_note()
+        report.status.tunnel_note(report.port)
     } else {
-        report.status.unexpected_tunnel_note()
+        report.status.unexpected_tunnel_note(report.port)
     };
     report.notes.splice(..0, tunnel_note);
 

@@ -515,7 +515,7 @@ pub(crate) mod tests {
     fn every_advised_command_that_repairs_has_a_fix() {
         const READ_ONLY: [&str; 6] =
             ["check", "status", "members", "plan --live", "certs inspect", "backup --list"];
-        const EXCEPTIONS: [&str; 11] = [
+        const EXCEPTIONS: [&str; 12] = [
             // The screen cannot open this folder.
             "ca-not-in-folder",
             // The caller adds `Fix::Keep`.
@@ -526,6 +526,8 @@ pub(crate) mod tests {
             "host-key-unknown/replaced",
             "key-missing",
             "key-missing/no-lock",
+            // The commands are for another computer.
+            "key-missing/monitor",
             "key-missing/soon",
             "key-outdated",
             // A renewal replaces a CA that is not valid.

@@ -30,6 +30,10 @@ pub enum NoAnswerKind {
     OutOfReach,
     /// The member's certificate has expired. etcd may still be running.
     Expired,
+    /// The member ends every TLS handshake with an error of its own. etcd is still running.
+    BrokenTls,
+    /// The member's client port is open, but this computer has no key, and cannot reach the metrics port.
+    NoMetrics,
     /// The member answers, but only `etcdctl` on its node can get its status.
     NeedsLogin,
     /// The member answers, but etcd's authentication needs a user and password.

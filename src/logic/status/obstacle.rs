@@ -9,9 +9,12 @@ pub enum Obstacle {
     OtherCertificates,
     NoPassword,
     NoLogin,
+    NoMetrics,
     NoRoute,
     /// The fault is on the way, unless the machines are off.
     Network,
+    /// Without a key, a member is known only by its ID in `cluster.lock`.
+    OtherMembers,
     /// The fault is on the node: a connection opens, but brings no status.
     Node,
 }
@@ -23,6 +26,8 @@ impl Obstacle {
             NoAnswerKind::CertificateMismatch => Self::OtherCertificates,
             NoAnswerKind::NeedsPassword => Self::NoPassword,
             NoAnswerKind::NeedsLogin => Self::NoLogin,
+            NoAnswerKind::NoMetrics => Self::NoMetrics,
+            NoAnswerKind::Stranger => Self::OtherMembers,
             NoAnswerKind::NoRoute => Self::NoRoute,
             _ if member.reach == Reach::Unreachable => Self::Network,
             _ => Self::Node,
@@ -43,6 +48,14 @@ impl Obstacle {
             Self::NoLogin => [
                 "etcd answers, but its status needs an SSH login.",
                 "`quorate check` asks for one.",
+            ],
+            Self::NoMetrics => [
+                "etcd is running, but its metrics port cannot be reached.",
+                "Apply listen-metrics-urls, or admit this computer to that port.",
+            ],
+            Self::OtherMembers => [
+                "The members are not those in this folder's cluster.lock.",
+                "After a restore, get the newer folder.",
             ],
             Self::NoRoute => ["This computer has no route to the members.", MAY_BE_UP],
             Self::Network => [

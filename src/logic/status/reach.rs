@@ -53,13 +53,13 @@ impl Status {
     }
 
     /// [`Self::tunnel_note`], unless the cluster file's own firewall rules explain every tunnel.
-    pub fn unexpected_tunnel_note(&self) -> Option<String> {
+    pub fn unexpected_tunnel_note(&self, port: u16) -> Option<String> {
         let is_expected = self.names_with(&[Reach::Ssh, Reach::Firewalled]).is_empty();
-        if is_expected { None } else { self.tunnel_note() }
+        if is_expected { None } else { self.tunnel_note(port) }
     }
 
-    /// Sentences about the members that were asked over SSH.
-    pub fn tunnel_note(&self) -> Option<String> {
+    /// Sentences about the members that were asked over SSH, at `port`.
+    pub fn tunnel_note(&self, port: u16) -> Option<String> {
         let names = self.tunneled();
         let of = match names.len() {
             0 => return None,
@@ -72,7 +72,7 @@ impl Status {
             "`quorate check` tests that port between the nodes."
         };
         Some(format!(
-            "Port 2379{of} cannot be reached from this computer, so quorate asked over SSH. {cause}"
+            "Port {port}{of} cannot be reached from this computer, so quorate asked over SSH. {cause}"
         ))
     }
 
@@ -132,13 +132,13 @@ mod tests {
 
     #[test]
     fn a_firewall_is_named_only_with_evidence() {
-        assert_eq!(with_reaches([Direct; 3]).tunnel_note(), None);
+        assert_eq!(with_reaches([Direct; 3]).tunnel_note(2379), None);
         for (reaches, port, is_named) in [
             ([Firewalled, Firewalled, Direct], "Port 2379 of n1 and n2 cannot", true),
             ([Firewalled; 3], "Port 2379 cannot", true),
             ([Ssh, Firewalled, Direct], "Port 2379 of n1 and n2 cannot", false),
         ] {
-            let note = with_reaches(reaches).tunnel_note().unwrap();
+            let note = with_reaches(reaches).tunnel_note(2379).unwrap();
             assert!(note.starts_with(port), "{note}");
             assert_eq!(note.contains("firewall"), is_named, "{note}");
         }
@@ -153,8 +153,8 @@ mod tests {
             ([Excluded, Excluded, Ssh], true),
         ] {
             let status = with_reaches(reaches);
-            assert!(status.tunnel_note().is_some());
-            assert_eq!(status.unexpected_tunnel_note().is_some(), is_news, "{reaches:?}");
+            assert!(status.tunnel_note(2379).is_some());
+            assert_eq!(status.unexpected_tunnel_note(2379).is_some(), is_news, "{reaches:?}");
         }
     }
 

@@ -44,6 +44,12 @@ pub struct MemberAnswer {
     pub applied_index: Option<u64>,
     /// The version to which the cluster is being downgraded.
     pub downgrade: Option<EtcdVersion>,
+    /// The members that this one is connected to, if a poll has read its metrics.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub peers: Option<BTreeSet<MemberId>>,
+    /// Set if a poll has proved that another member has more revisions from the same Raft entries.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub missing_revisions: Option<u64>,
 
     /// How long the linearizable read took, if it went through the gateway.
     pub read_us: Option<u64>,
@@ -137,6 +143,8 @@ impl MemberAnswer {
             raft_index: None,
             applied_index: None,
             downgrade: None,
+            peers: None,
+            missing_revisions: None,
             read_us: None,
             stall: None,
             access: Access::Open,

@@ -1,8 +1,11 @@
-//! Polls all members in parallel on their client ports, which needs a certificate but no login. SSH
-//! is the fallback, and is also used to find out why a member is down.
+//! Polls all members in parallel on their client ports, which needs a certificate but no login.
+//! Without a key, it polls their metrics ports. SSH is the fallback for both, and is also used to find
+//! out why a member is down.
 
 pub mod client_test;
+mod confirm;
 mod direct;
+mod metrics_port;
 mod older_folder;
 mod route;
 mod tunnels;
@@ -21,7 +24,7 @@ use std::{
 
 use self::{route::Detour, tunnels::Tunnels};
 use crate::{
-    cluster::{Address, Cluster, EtcdVersion, Member, MemberName},
+    cluster::{Address, Cluster, EtcdVersion, Member, MemberId, MemberName},
     logic::{
         diagnose::{
             evidence::{self, Evidence},
@@ -29,7 +32,7 @@ use crate::{
         },
         findings::Diagnosis,
         script::Script,
-        status::{DownCause, MemberStatus, NoAnswerKind, Reach, Status},
+        status::{DownCause, Link, MemberStatus, NoAnswerKind, Reach, Status},
         steps::verify::{
             measurement::is_at_quota,
             strain::{self, InspectedMember, NodeOverload, OverloadMetrics},
@@ -46,7 +49,7 @@ use crate::{
             connector::Connector,
             etcd::{
                 RequestError,
-                client::{Reply, identity_for, query_as_client},
+                client::{Extras, Reply, identity_for, query_as_client},
                 identity::ServedChains,
             },
             exec::unix_ms,
@@ -88,7 +91,9 @@ pub struct StatusReader {
     nodes: KeptNodes,
     causes: Mutex<Causes>,
     /// For the members that answered the last poll.
-    constants: Mutex<BTreeMap<Address, Constants>>,
+    cached: Mutex<BTreeMap<Address, Cached>>,
+    /// The broken links of the last poll.
+    cut_links: Mutex<BTreeSet<Link>>,
     /// From each member's first answer.
     strain: Mutex<BTreeMap<Address, OverloadMetrics>>,
     served: Arc<Mutex<ServedChains>>,
@@ -96,12 +101,14 @@ pub struct StatusReader {
     quiet_polls: AtomicUsize,
 }
 
-/// What changes only when etcd restarts. Asking for it again would cost each poll a round trip, and
-/// etcd's 100 KiB of metrics.
-#[derive(Clone, Copy)]
-struct Constants {
+/// What rarely changes. Asking for it again would cost each poll a round trip, and etcd's 100 KiB of
+/// metrics.
+struct Cached {
     version: EtcdVersion,
     quota_bytes: Option<u64>,
+    peers: Option<BTreeSet<MemberId>>,
+    /// The member was not connected to all others, so `peers` must not be used again.
+    lacks_peer: bool,
 }
 
 /// Diagnoses of the members that are down.
@@ -130,7 +137,8 @@ impl StatusReader {
             connector,
             detours: Mutex::default(),
             causes: Mutex::default(),
-            constants: Mutex::default(),
+            cached: Mutex::default(),
+            cut_links: Mutex::default(),
             strain: Mutex::default(),
             served: Arc::default(),
             quiet_polls: AtomicUsize::new(0),
@@ -349,8 +357,8 @@ impl StatusReader {
         status.mark_out_of_reach();
 
         for member_status in &mut status.members {
-            let constants = self.constants().get(&member_status.address).copied();
-            member_status.quota_bytes = constants.and_then(|constants| constants.quota_bytes);
+            member_status.quota_bytes =
+                self.cached().get(&member_status.address).and_then(|cached| cached.quota_bytes);
         }
 
         if status.members.iter().any(|member| member.stall().is_some()) {
@@ -358,6 +366,7 @@ impl StatusReader {
         } else {
             self.quiet_polls.fetch_add(1, Ordering::Relaxed);
         }
+        self.confirm(&asked, &mut status);
         status
     }
 
@@ -390,8 +399,9 @@ impl StatusReader {
         Some(Member { login: first.login.clone(), ..Member::new(name, address) })
     }
 
-    /// Each test of the write path adds a Raft entry, so the members take turns while all is well.
-    fn tests_write_path(&self, member: &Member) -> bool {
+    /// Each test of the write path adds a Raft entry, and the metrics are large. So the members take
+    /// turns while all is well.
+    fn has_turn(&self, member: &Member) -> bool {
         let polls = self.quiet_polls.load(Ordering::Relaxed);
         let members = &self.cluster().members;
         polls == 0 || members.get(polls % members.len().max(1)) == Some(member)
@@ -415,25 +425,48 @@ impl StatusReader {
         host: &mut dyn Host,
         member: &Member,
     ) -> Result<MemberAnswer, RequestError> {
+        let cached = self.cached().remove(&member.address);
+        if let Some(port) = self.vault.keyless_port() {
+            return self.query_metrics_port(host, member, port);
+        }
+
         let identity = identity_for(&self.vault, &member.name)?.recording(&self.served);
-        let cached = self.constants().remove(&member.address);
-        let version = cached.map(|cached| cached.version);
-        let write_path = cached.is_none() || self.tests_write_path(member);
-        let Reply { answer: seen, metrics } =
-            query_as_client(host, member, identity, version, write_path)?;
+        let version = cached.as_ref().map(|cached| cached.version);
+        let write_path = cached.is_none() || self.has_turn(member);
+        let lacks_peer = cached.as_ref().is_some_and(|cached| cached.lacks_peer);
+        let extras = Extras { metrics: write_path || lacks_peer, write_path };
+        let Reply { answer: mut seen, metrics } =
+            query_as_client(host, member, identity, version, extras)?;
 
-        // A restart between two polls may have raised the quota.
-        if cached.is_some_and(|cached| is_at_quota(seen.db_bytes, cached.quota_bytes)) {
-            return self.query_one(host, member);
-        }
-
-        let quota_bytes = cached.map_or(metrics.quota_bytes, |cached| cached.quota_bytes);
-        if cached.is_none() {
-            let mut strain = self.strain.lock().unwrap_or_else(PoisonError::into_inner);
-            strain.insert(member.address, metrics.strain);
-        }
-        self.constants().insert(member.address, Constants { version: seen.version, quota_bytes });
+        seen.peers = metrics.peers;
+        let quota_bytes = match cached {
+            // A restart between two polls may have raised the quota.
+            Some(cached) if is_at_quota(seen.db_bytes, cached.quota_bytes) => {
+                return self.query_one(host, member);
+            }
+            Some(cached) => {
+                if !extras.metrics {
+                    seen.peers = cached.peers;
+                }
+                cached.quota_bytes
+            }
+            None => {
+                let mut strain = self.strain.lock().unwrap_or_else(PoisonError::into_inner);
+                strain.insert(member.address, metrics.strain);
+                metrics.quota_bytes
+            }
+        };
+        self.remember(member, &seen, quota_bytes);
         Ok(seen)
+    }
+
+    fn remember(&self, member: &Member, seen: &MemberAnswer, quota_bytes: Option<u64>) {
+        let mut others = seen.members.iter().filter(|entry| entry.id != seen.id);
+        let peers = seen.peers.clone();
+        let lacks_peer =
+            peers.as_ref().is_some_and(|peers| others.any(|entry| !peers.contains(&entry.id)));
+        let cached = Cached { version: seen.version, quota_bytes, peers, lacks_peer };
+        self.cached().insert(member.address, cached);
     }
 
     /// Takes the cached connection to a member's node, or opens a new one.
@@ -452,8 +485,8 @@ impl StatusReader {
         self.causes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn constants(&self) -> MutexGuard<'_, BTreeMap<Address, Constants>> {
-        self.constants.lock().unwrap_or_else(PoisonError::into_inner)
+    fn cached(&self) -> MutexGuard<'_, BTreeMap<Address, Cached>> {
+        self.cached.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -32,10 +32,11 @@ use crate::{
         connect::client_status::ClientStatus,
         reconcile::folder_age::{FolderVersion, LastRun},
         script::{LocalFile, Script},
+        side_ports::metrics_port,
         steps::{
             ClientFiles, NodeFiles, RootUserFiles, backup::schedule, private_keys::FolderKeys,
         },
-        survey::{observation::KnownMember, records::FileVersion},
+        survey::{endpoint::is_all_plain, observation::KnownMember, records::FileVersion},
     },
     pki::{client::Client, extra_names, files, pem::normalize, root_user, trust},
     runtime::ssh::https::TlsClient,
@@ -398,6 +399,21 @@ impl Vault {
     /// Whether the key at `path` is missing or outdated.
     pub(crate) fn lacks_key(&self, path: &Path) -> bool {
         self.key_gaps.paths.contains(path)
+    }
+
+    /// Whether the folder has none of the members' keys, as on a monitoring host.
+    pub(crate) fn lacks_members_keys(&self) -> bool {
+        self.node_files.values().all(|files| self.lacks_key(&files.key.path))
+    }
+
+    /// The metrics port, if there is no key to connect to the client port with.
+    pub(crate) fn keyless_port(&self) -> Option<u16> {
+        let has_pair = self.node_files.keys().any(|name| self.member_pair(name).is_some())
+            && (self.etcd().client_ca.is_none() || self.client_pair().is_some());
+        let needs_pair = !self.lacks_certificates() && !is_all_plain(self.listed_members());
+        // The metrics do not name the cluster, so only the lock can vouch for a member.
+        self.listed_cluster()?;
+        metrics_port(self.etcd()).filter(|_| needs_pair && !has_pair)
     }
 
     /// The certificate and key with which to connect to `member`: its own, or else another member's.

@@ -16,7 +16,10 @@ use openssl::{
     error::ErrorStack,
     nid::Nid,
     pkey::PKey,
-    ssl::{ErrorCode, Ssl, SslContext, SslMethod, SslMode, SslStream, SslVerifyMode, SslVersion},
+    ssl::{
+        ErrorCode, Ssl, SslContext, SslContextBuilder, SslMethod, SslMode, SslStream,
+        SslVerifyMode, SslVersion,
+    },
     x509::{X509, X509VerifyResult, store::X509StoreBuilder, verify::X509VerifyFlags},
 };
 
@@ -78,6 +81,9 @@ pub enum TlsFault {
     OtherAddress,
     /// The server answers in another protocol, such as plain HTTP.
     NotTls,
+    /// The server has failed on its own side. Go sends this alert if it cannot load its certificate
+    /// or key, which etcd reads for each handshake.
+    Internal,
     /// Anything else. Older releases of Go, and so of etcd, give no better reason.
     Other,
 }
@@ -100,6 +106,7 @@ impl TlsFault {
         match number {
             45 => Self::Expired,
             48 => Self::UnknownCa,
+            80 => Self::Internal,
             _ => Self::Other,
         }
     }
@@ -123,6 +130,7 @@ impl TlsFault {
             (Self::UnknownCa, false) => "its certificate is from another CA",
             (Self::OtherAddress, _) => "its certificate is for other addresses",
             (Self::NotTls, _) => "it answers without TLS",
+            (Self::Internal, _) => "it cannot load its own certificate or key",
             (Self::Other, true) => "it refuses the TLS connection",
             (Self::Other, false) => "the TLS handshake fails",
         }
@@ -136,6 +144,39 @@ impl TlsClient {
     /// # Errors
     /// If an input cannot be parsed, or the key does not match the certificate.
     pub fn new(ca_pem: &[u8], cert_pem: &[u8], key: &Secret) -> Result<Self, ErrorStack> {
+        let mut builder = Self::trusting(ca_pem)?;
+        let mut chain = X509::stack_from_pem(cert_pem)?.into_iter();
+        if let Some(leaf) = chain.next() {
+            builder.set_certificate(&leaf)?;
+        }
+        for issuer in chain {
+            builder.add_extra_chain_cert(issuer)?;
+        }
+        let key = PKey::private_key_from_pem(key.reveal())?;
+        builder.set_private_key(&key)?;
+        builder.check_private_key()?;
+        Ok(Self(builder.build()))
+    }
+
+    /// Creates a client without a certificate, which ends each handshake once it has verified the
+    /// server's. If it continued, etcd would log it like an application whose certificate is refused.
+    ///
+    /// # Errors
+    /// If `ca_pem` cannot be parsed.
+    pub fn onlooker(ca_pem: &[u8]) -> Result<Self, ErrorStack> {
+        let mut builder = Self::trusting(ca_pem)?;
+        builder.set_verify_callback(SslVerifyMode::PEER, |is_valid, context| {
+            // OpenSSL checks the server's own certificate last.
+            let is_done = is_valid && context.error_depth() == 0;
+            if is_done {
+                context.set_error(X509VerifyResult::APPLICATION_VERIFICATION);
+            }
+            is_valid && !is_done
+        });
+        Ok(Self(builder.build()))
+    }
+
+    fn trusting(ca_pem: &[u8]) -> Result<SslContextBuilder, ErrorStack> {
         // Avoid `SslConnector`, which loads all of the system's CAs.
         let mut builder = SslContext::builder(SslMethod::tls_client())?;
         builder.set_mode(SslMode::AUTO_RETRY);
@@ -149,17 +190,7 @@ impl TlsClient {
         builder.set_cert_store(trusted.build());
         builder.set_verify(SslVerifyMode::PEER);
         builder.set_min_proto_version(Some(SslVersion::TLS1_2))?;
-        let mut chain = X509::stack_from_pem(cert_pem)?.into_iter();
-        if let Some(leaf) = chain.next() {
-            builder.set_certificate(&leaf)?;
-        }
-        for issuer in chain {
-            builder.add_extra_chain_cert(issuer)?;
-        }
-        let key = PKey::private_key_from_pem(key.reveal())?;
-        builder.set_private_key(&key)?;
-        builder.check_private_key()?;
-        Ok(Self(builder.build()))
+        Ok(builder)
     }
 
     /// Opens a connection over `wire` to the server at `ip`, which its certificate must name.

@@ -22,7 +22,7 @@ watch_quietly() {
   ! grep -vE '"level":"info"|took too long|slow fdatasync|heartbeat on time|likely overloaded' journal
 }
 
-# without_etcdctl_resets ADDRESS: drops the one warning that docs/diagnosis.md calls harmless. etcdctl causes it
+# without_etcdctl_resets ADDRESS: drops the one warning that docs/monitoring.md calls harmless. etcdctl causes it
 # when it exits during a handshake with its own node's client port.
 without_etcdctl_resets() {
   sed -E "/rejected connection.*(read|write) tcp ($1|127.0.0.1):2379->\2:[0-9]+: \1: connection reset by peer/d"

@@ -50,7 +50,8 @@ impl Screen<'_> {
                 | FindingId::ApplicationOutOfDate
                 | FindingId::ClosesWayIn,
             ) => Source::Applications,
-            Some(FindingId::DatabaseNearlyFull) => Source::Poll,
+            Some(FindingId::DatabaseNearlyFull | FindingId::LinkDown) => Source::Poll,
+            _ if finding.is(Key::DATA_DIFFERS_REVISIONS) => Source::Poll,
             _ => return false,
         };
         self.checked.contains(&source)

@@ -1,6 +1,9 @@
 //! Queries a member through its JSON gateway, falling back to `etcdctl` on its node.
 
-use std::time::{Duration, Instant};
+use std::{
+    collections::BTreeSet,
+    time::{Duration, Instant},
+};
 
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
@@ -13,11 +16,12 @@ use super::{
 use crate::{
     base::sanitize,
     cluster::{
-        EtcdVersion, Member, MemberName,
+        EtcdVersion, Member, MemberId, MemberName,
         releases::{self, Feature},
     },
     logic::{
         plan::Access,
+        status::monitoring,
         steps::verify::{
             self, Query,
             stall::{self, Position},
@@ -70,8 +74,7 @@ pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<TlsIdenti
         .map_err(|reason| RequestError::LocalCertificate(reason.to_string()))
 }
 
-/// Queries a member. Without the `version` from an earlier answer, asks for it first, and also
-/// reads its metrics. For `write_path`, see [`Extras`].
+/// Queries a member. Without the `version` from an earlier answer, asks for it first.
 ///
 /// # Errors
 /// See [`query_member`].
@@ -80,12 +83,12 @@ pub(crate) fn query_as_client(
     member: &Member,
     identity: TlsIdentity,
     version: Option<EtcdVersion>,
-    write_path: bool,
+    extras: Extras,
 ) -> Result<Reply, RequestError> {
     let has_client_ca = identity.has_client();
     with_certificate_fallback(identity, |identity| {
         let mut client = EtcdClient { host, member, version, identity };
-        match client.query(Extras { metrics: version.is_none(), write_path }) {
+        match client.query(extras) {
             Ok(mut reply) => {
                 reply.answer.has_other_ca |= has_client_ca && !identity.has_client();
                 Ok(reply)
@@ -202,6 +205,23 @@ pub(crate) struct Metrics {
     pub(crate) quota_bytes: Option<u64>,
     pub(crate) revisions: Option<verify::history::Revisions>,
     pub(crate) strain: OverloadMetrics,
+    /// The members that this one is connected to.
+    pub(crate) peers: Option<BTreeSet<MemberId>>,
+}
+
+impl Metrics {
+    pub(crate) fn parse(text: &str) -> Self {
+        // Each value below scans the text, most of which is about gRPC and Go.
+        let is_used = |line: &&str| line.starts_with("etcd_") || line.starts_with("process_");
+        let text: String = text.split_inclusive('\n').filter(is_used).collect();
+        Self {
+            fsync: verify::fsync_p99(&text),
+            quota_bytes: verify::quota(&text),
+            revisions: verify::history::Revisions::from_metrics(&text),
+            strain: OverloadMetrics::parse(&text),
+            peers: monitoring::active_peers(&text),
+        }
+    }
 }
 
 pub(crate) struct Reply {
@@ -546,14 +566,5 @@ fn no_json_error() -> RequestError {
 /// Reads the response to `/metrics`. Errors are ignored, because a healthy member may serve metrics
 /// on another port (`listen-client-http-urls`).
 fn read_metrics(connection: &mut EtcdConnection<'_>) -> Metrics {
-    let Ok(text) = connection.receive_text() else { return Metrics::default() };
-    // Each value below scans the text, most of which is about gRPC and Go.
-    let is_used = |line: &&str| line.starts_with("etcd_") || line.starts_with("process_");
-    let text: String = text.split_inclusive('\n').filter(is_used).collect();
-    Metrics {
-        fsync: verify::fsync_p99(&text),
-        quota_bytes: verify::quota(&text),
-        revisions: verify::history::Revisions::from_metrics(&text),
-        strain: OverloadMetrics::parse(&text),
-    }
+    connection.receive_text().map_or_default(|text| Metrics::parse(&text))
 }

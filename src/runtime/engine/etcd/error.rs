@@ -1,6 +1,7 @@
 //! Errors from requests to etcd.
 
 use crate::{
+    cluster::MemberId,
     logic::{
         status::{NoAnswer, NoAnswerKind},
         survey::response,
@@ -43,6 +44,12 @@ pub enum RequestError {
         /// The start of the response's body, sanitized.
         excerpt: String,
     },
+    /// The member's metrics port cannot be reached, although its client port can.
+    #[error("it is running, but its metrics port {0} cannot be reached")]
+    NoMetrics(u16),
+    /// The member's metrics have nothing in common with the members in `cluster.lock`.
+    #[error("its ID {0} is not in cluster.lock")]
+    Unlisted(MemberId),
     /// The member was not asked.
     #[error("the certificate on this computer cannot be used: {0}")]
     LocalCertificate(String),
@@ -57,11 +64,16 @@ impl RequestError {
         matches!(self, Self::Certificate { by_member: false, fault: TlsFault::Expired, .. })
     }
 
+    /// The member fails before it has seen any certificate, so no client can open a new connection.
+    pub(crate) fn has_broken_tls(&self) -> bool {
+        matches!(self, Self::Certificate { fault: TlsFault::Internal, .. })
+    }
+
     /// Whether the two sides trust different CAs. Renewing a certificate fixes the other TLS faults.
     pub(crate) fn is_ca_mismatch(&self) -> bool {
-        use TlsFault::{Expired, NotYetValid, OtherAddress};
+        use TlsFault::{Expired, Internal, NotYetValid, OtherAddress};
         let Self::Certificate { fault, .. } = self else { return false };
-        !matches!(fault, Expired | NotYetValid | OtherAddress)
+        !matches!(fault, Expired | Internal | NotYetValid | OtherAddress)
     }
 
     /// Whether the certificates on this computer may be the fault, as well as the member's.
@@ -70,7 +82,7 @@ impl RequestError {
             self,
             Self::Certificate { by_member: true, .. }
                 | Self::Certificate { fault: TlsFault::UnknownCa, .. }
-        )
+        ) && !self.has_broken_tls()
     }
 
     /// Whether etcd's role-based access control denied the request.
@@ -151,10 +163,13 @@ impl From<RequestError> for NoAnswer {
     fn from(error: RequestError) -> Self {
         let kind = match error {
             _ if error.has_expired() => NoAnswerKind::Expired,
+            _ if error.has_broken_tls() => NoAnswerKind::BrokenTls,
             _ if error.is_certificate_mismatch() => NoAnswerKind::CertificateMismatch,
             RequestError::LocalCertificate(_) => NoAnswerKind::LocalCertificate,
             RequestError::NotListening(_) => NoAnswerKind::NotListening,
             RequestError::TimedOut => NoAnswerKind::TimedOut,
+            RequestError::NoMetrics(_) => NoAnswerKind::NoMetrics,
+            RequestError::Unlisted(_) => NoAnswerKind::Stranger,
             RequestError::Node(HostError::NoRoot(_)) => NoAnswerKind::NeedsLogin,
             RequestError::Node(HostError::EtcdLogin(_)) => NoAnswerKind::NeedsPassword,
             _ => NoAnswerKind::Other,

@@ -62,39 +62,36 @@ impl TlsIdentity {
     /// # Errors
     /// If the certificate is missing, or OpenSSL rejects it or its key.
     pub fn for_member(vault: &Vault, member: &MemberName) -> Result<Self, IdentityError> {
-        let old_ca = vault.old_ca.is_known();
-        let listed = vault.listed_members().to_vec();
-        let listeners = vault.client_listeners();
-        let has_root_user = vault.has_root_user();
         if vault.lacks_certificates()
-            || (vault.member_pair(member).is_none() && is_all_plain(&listed))
+            || (vault.member_pair(member).is_none() && is_all_plain(vault.listed_members()))
         {
-            return Ok(Self {
-                member: None,
-                client: None,
-                old_ca,
-                has_root_user,
-                listed,
-                listeners,
-                served: None,
-            });
+            return Ok(Self::without_tls(vault));
         }
 
-        let files = vault.node_files().values().next().ok_or(IdentityError::Missing)?;
+        let ca = trusted_cas(vault)?;
         let (cert, key) = vault.member_pair(member).ok_or(IdentityError::Missing)?;
-        let ca = vault.old_ca.bundle_with(&files.ca);
         let client_for = |cert, key| vault.tls_client(&ca, cert, key);
         let client = vault.client_pair().map(|(cert, key)| client_for(cert, key));
         let member = Some(client_for(cert, key)?);
-        Ok(Self {
-            member,
-            client: client.transpose()?,
-            old_ca,
-            has_root_user,
-            listed,
-            listeners,
+        Ok(Self { member, client: client.transpose()?, ..Self::without_tls(vault) })
+    }
+
+    /// An identity that sees a member's certificate, but opens no connection. See [`TlsClient::onlooker`].
+    pub(crate) fn onlooker(vault: &Vault) -> Result<Self, IdentityError> {
+        let member = Some(TlsClient::onlooker(trusted_cas(vault)?.as_bytes())?);
+        Ok(Self { member, ..Self::without_tls(vault) })
+    }
+
+    fn without_tls(vault: &Vault) -> Self {
+        Self {
+            member: None,
+            client: None,
+            old_ca: vault.old_ca.is_known(),
+            has_root_user: vault.has_root_user(),
+            listed: vault.listed_members().to_vec(),
+            listeners: vault.client_listeners(),
             served: None,
-        })
+        }
     }
 
     /// Notes the certificate of each member that this identity connects to in `served`.
@@ -177,4 +174,10 @@ impl TlsIdentity {
         };
         Ok(tls.ok_or(RequestError::NoCa)?.start_handshake(wire, address.ip(), name.as_deref())?)
     }
+}
+
+/// The CAs of the members' certificates, as PEM.
+fn trusted_cas(vault: &Vault) -> Result<String, IdentityError> {
+    let files = vault.node_files().values().next().ok_or(IdentityError::Missing)?;
+    Ok(vault.old_ca.bundle_with(&files.ca).into_owned())
 }

@@ -141,7 +141,7 @@ impl StatusReader {
         }
 
         // On this computer, a loopback address would lead to some other etcd.
-        let ip = self.client_address(member).ip();
+        let ip = self.polled_address(member).ip();
         if ip.is_loopback() && ip != member.address.ip() {
             let answer = self.take_node(member).and_then(|node| self.query_over_ssh(node, member));
             return member_status(member, answer, Reach::Direct);
@@ -159,7 +159,8 @@ impl StatusReader {
             answer => answer,
         };
 
-        let reach = if host.is_shut_out() { Reach::Unreachable } else { Reach::Direct };
+        let is_shut_out = host.is_shut_out() || matches!(answer, Err(RequestError::NoMetrics(_)));
+        let reach = if is_shut_out { Reach::Unreachable } else { Reach::Direct };
         let mut status = member_status(member, answer, reach);
         if host.lacks_route {
             status.response =
@@ -172,11 +173,13 @@ impl StatusReader {
     /// an outage.
     fn query_after(&self, direct: &MemberStatus, member: &Member, effort: Effort) -> MemberStatus {
         let is_refused = direct.fails_with(NoAnswerKind::NotListening);
+        let has_cause =
+            direct.fails_with(NoAnswerKind::NoRoute) || direct.fails_with(NoAnswerKind::NoMetrics);
         let (answer, is_same_route) = match self.query_from(member, member, effort) {
             Ok(asked) => asked,
-            Err(_) if direct.fails_with(NoAnswerKind::NoRoute) => return direct.clone(),
+            Err(_) if has_cause => return direct.clone(),
             Err(Some(reason)) if !is_refused && direct.reach == Reach::Unreachable => {
-                let port = self.client_address(member).port();
+                let port = self.polled_address(member).port();
                 let message = format!("this computer cannot reach port {port}; over SSH, {reason}");
                 let response = Err(NoAnswer::new(NoAnswerKind::TimedOut, message));
                 return MemberStatus { response, ..direct.clone() };
@@ -198,7 +201,7 @@ impl StatusReader {
         }
         let has_firewall = is_same_route && direct.reach == Reach::Unreachable;
         let reach = if has_firewall {
-            let source = source_address(self.client_address(member));
+            let source = source_address(self.polled_address(member));
             Reach::through_firewall(self.vault.cluster(), source)
         } else {
             Reach::Ssh
@@ -219,7 +222,7 @@ impl StatusReader {
         let query = |host: &mut dyn Host| self.query_one(host, member);
         let tunnels = self.tunnels.as_ref().ok_or(None)?;
         let asked = tunnels.ask(node, effort, &query)?;
-        let is_same_route = asked.node_address == Some(self.client_address(member).ip());
+        let is_same_route = asked.node_address == Some(self.polled_address(member).ip());
 
         let answer = match self.or_as_root(member, asked.result) {
             Err(error) if lacks_root(&error) => {
@@ -273,11 +276,18 @@ impl StatusReader {
 
     fn can_connect(&self, member: &Member) -> bool {
         self.network
-            .connect(self.client_address(member), RETEST_TIMEOUT, &Cancel::default())
+            .connect(self.polled_address(member), RETEST_TIMEOUT, &Cancel::default())
             .is_ok()
     }
 
-    fn client_address(&self, member: &Member) -> SocketAddr {
+    fn polled_address(&self, member: &Member) -> SocketAddr {
+        match self.vault.keyless_port() {
+            Some(port) => SocketAddr::new(member.address.ip(), port),
+            None => self.client_address(member),
+        }
+    }
+
+    pub(super) fn client_address(&self, member: &Member) -> SocketAddr {
         let endpoint = Endpoint::listed(member, Port::Client, self.vault.listed_members());
         endpoint.at_listener(self.vault.client_listeners().get(&member.name)).address
     }

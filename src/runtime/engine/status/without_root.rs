@@ -11,7 +11,8 @@ use std::{
 };
 
 use super::{
-    Constants, StatusReader,
+    StatusReader,
+    metrics_port::MonitoringPages,
     tunnels::{Effort, TIMEOUT},
 };
 use crate::{
@@ -20,17 +21,13 @@ use crate::{
         script::Script,
         status::{Reach, Status, monitoring},
         status_checks::node_report::NodeReport,
-        steps::verify,
         survey::{MemberAnswer, endpoint::Port, observation::KnownMember},
     },
     runtime::{
         engine::{
             connector::{Connector, TunnelLogin},
-            etcd::{
-                client::{identity_for, members_without_quorum},
-                connection::get,
-            },
-            exec::{elapsed_micros, root_call},
+            etcd::client::{identity_for, members_without_quorum},
+            exec::root_call,
         },
         ssh::{Call, Host},
     },
@@ -48,27 +45,17 @@ impl StatusReader {
         reach: Reach,
         member: &Member,
     ) -> Option<MemberAnswer> {
-        let cluster = self.vault.listed_cluster()?;
         let identity = identity_for(&self.vault, &member.name).ok()?;
-
         let started_at = Instant::now();
-        let mut connection = identity.open(host, member, Port::Client, TIMEOUT).ok()?;
-        connection.pipeline([&get("/metrics"), &get("/health")]).ok()?;
-        let metrics = connection.receive_text().ok()?;
-        let took_us = elapsed_micros(started_at);
-        let health = connection.receive_text().ok()?;
+        let connection = identity.open(host, member, Port::Client, TIMEOUT).ok()?;
+        let pages = MonitoringPages::read(connection, started_at).ok()?;
 
-        drop(connection);
-
-        let is_current = monitoring::confirms_members(&self.last_members(), &metrics);
+        let is_current = monitoring::confirms_members(&self.last_members(), &pages.metrics);
         if !is_current {
             self.read_members(host, reach, member);
         }
         let listed = self.last_members().clone();
-        let seen = monitoring::observation(&member.name, cluster, &listed, &metrics, &health)?;
-        let constants = Constants { version: seen.version, quota_bytes: verify::quota(&metrics) };
-        self.constants().insert(member.address, constants);
-        Some(MemberAnswer { took_us, ..seen })
+        self.observe(member, &listed, &pages)
     }
 
     /// Updates the member list from the peer port. That needs no user either, but etcd accepts a

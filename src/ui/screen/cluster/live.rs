@@ -208,6 +208,8 @@ fn differs_from_log(cx: &Context, status: &Status) -> bool {
     match &cx.run.status {
         Some((_, previous)) => !status.has_same_state(previous),
         // The run's verdict has recorded a healthy cluster already.
-        None => status.health() != Health::Healthy || !cx.succeeded(),
+        None => {
+            status.health() != Health::Healthy || !status.cut_links().is_empty() || !cx.succeeded()
+        }
     }
 }

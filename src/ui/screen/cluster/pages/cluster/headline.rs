@@ -23,6 +23,7 @@ use crate::{
 
 pub(super) fn lines(cx: &Context, live: &Live, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let symbol = match cx.cluster().health {
+        ClusterHealth::Healthy if has_cut_link(cx) => theme.warning(),
         ClusterHealth::Healthy if findings::application_problems(cx, live).is_empty() => theme.ok(),
         ClusterHealth::Healthy | ClusterHealth::Degraded => theme.warning(),
         ClusterHealth::NoQuorum | ClusterHealth::NoWrites => theme.error(),
@@ -72,6 +73,7 @@ fn sentences(cx: &Context) -> [String; 2] {
         cx.run.status.as_ref().filter(|(_, status)| status.health() == Health::Unknown);
 
     match (cluster.health, polls::status(cx).or(unanswered.map(|(_, status)| status))) {
+        (ClusterHealth::Healthy, Some(status)) if has_cut_link(cx) => polls::sentences(cx, status),
         (ClusterHealth::Healthy, _) if is_proved && cx.run.has_intent(Intent::Up) => {
             ["Your cluster is up.".to_owned(), describe_tolerance(total)]
         }
@@ -85,6 +87,10 @@ fn sentences(cx: &Context) -> [String; 2] {
             ["Not every member answered as it should.", "The table shows which."].map(String::from)
         }
     }
+}
+
+fn has_cut_link(cx: &Context) -> bool {
+    polls::status(cx).is_some_and(|status| !status.cut_links().is_empty())
 }
 
 fn describe_tolerance(total: usize) -> String {

@@ -13,12 +13,11 @@ use super::{
     problem,
 };
 use crate::{
-    cluster::application::Application,
+    cluster::{CLIENT_PORT, application::Application},
     logic::{
         connect::Client,
         findings::{Finding, FindingId},
         run_view::cluster::ClusterHealth,
-        status::Status,
     },
     ui::screen::{
         cluster::{
@@ -295,7 +294,8 @@ fn commands(cx: &Context) -> [(&'static str, String); 3] {
 /// The sidebar: the problem or the warnings in full, and commands to try.
 pub(super) fn draw_sidebar(cx: &Context, live: &Live, theme: &Theme, writer: &mut RowWriter<'_>) {
     let mut lines = problem::paragraphs(cx, live, theme, writer.width());
-    let tunnel_note = polls::status(cx).and_then(Status::unexpected_tunnel_note);
+    let tunnel_note =
+        polls::status(cx).and_then(|status| status.unexpected_tunnel_note(CLIENT_PORT));
     for note in folder::note(cx, live).into_iter().chain(tunnel_note) {
         lines.extend([note, String::new()]);
     }
