@@ -489,6 +489,8 @@ fn describe_fault<'a>(unavailable: &[&MemberStatus], if_isolated: &'a str) -> &'
         if_isolated
     } else if all(MemberStatus::needs_login) {
         "cannot be checked without SSH"
+    } else if all_fail_with(NoAnswerKind::NoMetrics) {
+        by_count("does not answer on the metrics port", "do not answer on the metrics port")
     } else if all_fail_with(NoAnswerKind::LocalCertificate) {
         "cannot be checked with the certificate on this computer"
     } else if all(MemberStatus::is_unknown) {

@@ -45,6 +45,8 @@ pub enum Concern {
     Applications,
     Degraded,
     Warnings,
+    /// A node in the cluster file is a learner, has not joined, or has not answered.
+    Unconfirmed,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -158,7 +160,10 @@ impl RunView {
             return Some(if is_degraded { Concern::Degraded } else { Concern::Warnings });
         }
         let affects_applications = self.application_problems().next().is_some();
-        (self.has_intent(Intent::Up) && affects_applications).then_some(Concern::Applications)
+        if self.has_intent(Intent::Up) && affects_applications {
+            return Some(Concern::Applications);
+        }
+        (!self.all_agree()).then_some(Concern::Unconfirmed)
     }
 
     /// Only a member that reaches a quorum answers a linearizable read.

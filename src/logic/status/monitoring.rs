@@ -127,6 +127,16 @@ pub fn list_with(
     Some(listed)
 }
 
+/// Whether the member serves alone, although its list has other voters. It keeps its ID after
+/// `--force-new-cluster`, and the metrics have no cluster ID.
+pub fn has_split_off(seen: &MemberAnswer) -> bool {
+    let has_other_voter = seen.members.iter().any(|entry| entry.id != seen.id && !entry.learner);
+    let is_alone = seen.peers.as_ref().is_none_or(BTreeSet::is_empty);
+    // With an alarm, no read has confirmed the quorum.
+    let has_quorum = seen.serves_reads && seen.alarms.is_empty();
+    has_quorum && seen.leader == Some(seen.id) && is_alone && has_other_voter
+}
+
 /// The peers that the member is connected to. `None` if the metrics name no peer at all: etcd adds
 /// each when it first connects.
 pub fn active_peers(metrics: &str) -> Option<BTreeSet<MemberId>> {
@@ -248,6 +258,17 @@ mod tests {
         assert_eq!(ids(9, &peers(&[("1", 1)])), Some(vec![1, 2, 9]));
         assert_eq!(ids(9, &peers(&[("8", 1)])), None);
         assert_eq!(ids(9, ""), None);
+    }
+
+    #[test]
+    fn a_leader_without_peers_has_split_off_unless_it_is_the_only_voter() {
+        for (members, peers, expected) in
+            [(3, None, true), (3, Some([MemberId(2)].into()), false), (1, None, false)]
+        {
+            let mut status = status(&vec![Ok(true); members]);
+            let seen = MemberAnswer { peers, ..status.members.remove(0).response.unwrap() };
+            assert_eq!(has_split_off(&seen), expected, "{seen:?}");
+        }
     }
 
     #[test]

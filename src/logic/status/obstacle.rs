@@ -54,7 +54,7 @@ impl Obstacle {
                 "Apply listen-metrics-urls, or admit this computer to that port.",
             ],
             Self::OtherMembers => [
-                "The members are not those in this folder's cluster.lock.",
+                "The members do not form the cluster in this folder's cluster.lock.",
                 "After a restore, get the newer folder.",
             ],
             Self::NoRoute => ["This computer has no route to the members.", MAY_BE_UP],

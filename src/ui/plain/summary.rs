@@ -58,6 +58,9 @@ pub fn describe(state: &RunView, verdict: RunVerdict) -> String {
         RunVerdict::Up { proof, concern, .. } => {
             let predicate = match (concern, proof, count) {
                 (Some(Concern::Degraded), ..) => "degraded, and needs attention".to_owned(),
+                (Some(Concern::Unconfirmed), ..) => {
+                    "up, but needs attention: not every member could be checked".to_owned()
+                }
                 (Some(_), ..) => "up, but needs attention".to_owned(),
                 (None, Proof::Write, 1) => format!("healthy: {members} is up"),
                 (None, Proof::Write, _) => format!("healthy: {members} are up and agree"),

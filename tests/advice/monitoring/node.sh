@@ -12,3 +12,14 @@ enable_ufw() { ufw allow 22/tcp && ufw --force enable; }
 
 # delete_rule SOURCE
 delete_rule() { ufw --force delete "$(ufw status numbered | grep -F " $1 " | sed 's/^\[ *\([0-9]*\).*/\1/')"; }
+
+# restore_own_snapshot MEMBERS: replaces the stopped member's data with own.db.
+restore_own_snapshot() (
+  # shellcheck disable=SC1091 # The file is on the machine.
+  . /etc/default/etcd
+  etcdctl snapshot restore own.db --data-dir restored --name "$ETCD_NAME" --initial-cluster "$1" \
+    --initial-cluster-token "$ETCD_INITIAL_CLUSTER_TOKEN" --initial-advertise-peer-urls "$ETCD_INITIAL_ADVERTISE_PEER_URLS"
+  rm -r /var/lib/etcd/member
+  mv restored/member /var/lib/etcd && rmdir restored
+  chown -R etcd: /var/lib/etcd
+)

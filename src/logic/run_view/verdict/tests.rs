@@ -36,7 +36,8 @@ fn only_a_value_that_was_read_back_proves_that_writes_work() {
 #[test]
 fn a_member_that_has_not_answered_does_not_agree() {
     let verdict = fold(CHECK, |record| !is_first_answer(record)).verdict();
-    assert!(matches!(verdict, Some(RunVerdict::Up { all_agree: false, .. })), "{verdict:?}");
+    let concern = Some(Concern::Unconfirmed);
+    assert_eq!(verdict, Some(RunVerdict::Up { proof: Proof::Answers, all_agree: false, concern }));
 }
 
 #[test]

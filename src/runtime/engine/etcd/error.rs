@@ -50,6 +50,9 @@ pub enum RequestError {
     /// The member's metrics have nothing in common with the members in `cluster.lock`.
     #[error("its ID {0} is not in cluster.lock")]
     Unlisted(MemberId),
+    /// The member's metrics show a quorum without any other member.
+    #[error("it has split off, and is its own leader")]
+    SplitOff,
     /// The member was not asked.
     #[error("the certificate on this computer cannot be used: {0}")]
     LocalCertificate(String),
@@ -169,7 +172,7 @@ impl From<RequestError> for NoAnswer {
             RequestError::NotListening(_) => NoAnswerKind::NotListening,
             RequestError::TimedOut => NoAnswerKind::TimedOut,
             RequestError::NoMetrics(_) => NoAnswerKind::NoMetrics,
-            RequestError::Unlisted(_) => NoAnswerKind::Stranger,
+            RequestError::Unlisted(_) | RequestError::SplitOff => NoAnswerKind::Stranger,
             RequestError::Node(HostError::NoRoot(_)) => NoAnswerKind::NeedsLogin,
             RequestError::Node(HostError::EtcdLogin(_)) => NoAnswerKind::NeedsPassword,
             _ => NoAnswerKind::Other,

@@ -82,7 +82,8 @@ impl StatusReader {
         let id = monitoring::own_id(&pages.metrics).ok_or_else(no_metrics)?;
         let listed = monitoring::list_with(member, id, locked, &pages.metrics);
         let listed = listed.ok_or(RequestError::Unlisted(id))?;
-        self.observe(member, &listed, &pages).ok_or_else(no_metrics)
+        let seen = self.observe(member, &listed, &pages).ok_or_else(no_metrics)?;
+        if monitoring::has_split_off(&seen) { Err(RequestError::SplitOff) } else { Ok(seen) }
     }
 
     /// Turns the pages into an answer, and keeps what later polls need. `None` if they do not show the
