@@ -209,7 +209,8 @@ fn query_with_warning_days(
         reports.extend(start_reports(loaded).map_or_default(|pending| pending.finish(&status)));
     }
     if vault.keyless_port().is_some() {
-        notes.extend(status.metrics_port_notes(&served));
+        let shown: Vec<_> = served.0.iter().map(|certificate| &certificate.member).collect();
+        notes.extend(status.metrics_port_notes(&shown));
     }
     notes.extend(unseen_disks(loaded, &status, &reports));
     notes.extend(status.unconfirmed_outage_note());

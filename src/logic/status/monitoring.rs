@@ -10,7 +10,6 @@ use crate::{
     base::words::list,
     cluster::{Address, ClusterId, Member, MemberId, MemberName},
     logic::{
-        status_checks::served::ServedCertificates,
         steps::verify::gauge,
         survey::{MemberAnswer, member_answer::AlarmKind, observation::KnownMember},
     },
@@ -179,8 +178,9 @@ impl Status {
         }
     }
 
-    /// Sentences about what a poll of the metrics ports leaves unchecked.
-    pub(crate) fn metrics_port_notes(&self, served: &ServedCertificates) -> Vec<String> {
+    /// Sentences about what a poll of the metrics ports leaves unchecked. The `shown` members have
+    /// presented their certificates.
+    pub(crate) fn metrics_port_notes(&self, shown: &[&MemberName]) -> Vec<String> {
         let is_known = |id: &MemberId| {
             self.answers().any(|seen| seen.members.iter().any(|entry| entry.id == *id))
         };
@@ -194,7 +194,7 @@ impl Status {
              write completes, and etcd's member list."
         });
 
-        let is_unseen = |node: &&MemberName| served.0.iter().all(|seen| seen.member != **node);
+        let is_unseen = |node: &&MemberName| !shown.contains(node);
         let unseen: Vec<_> = self.serving().map(|seen| &seen.node).filter(is_unseen).collect();
         let expiry = (!unseen.is_empty()).then(|| {
             format!(
@@ -276,7 +276,7 @@ mod tests {
         for (peer, is_noted) in [(2, false), (9, true)] {
             let mut status = status(&[Ok(true), Ok(true)]);
             status.members[0].response.as_mut().unwrap().peers = Some([MemberId(peer)].into());
-            let notes = status.metrics_port_notes(&ServedCertificates::default());
+            let notes = status.metrics_port_notes(&[]);
             assert_eq!(notes[0].contains("does not know"), is_noted, "{notes:?}");
         }
     }

@@ -50,7 +50,7 @@ fn repair(nodes: &[Facts]) -> Option<Diagnosis> {
 #[test]
 fn a_member_continues_alone_only_if_all_others_are_known_to_have_no_data() {
     let unmounted = Facts { unmounted: Some("/d".to_owned()), ..member(3, "/d", false) };
-    for (third, key) in [
+    for (third, key) in vec![
         (member(3, "/d", false), "repair-first/survivor"),
         (member(3, "/d", true), "repair-first/stopped"),
         (Facts::default(), "repair-first/stopped"),
