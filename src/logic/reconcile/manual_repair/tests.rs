@@ -50,14 +50,10 @@ fn repair(nodes: &[Facts]) -> Option<Diagnosis> {
 #[test]
 fn a_member_continues_alone_only_if_all_others_are_known_to_have_no_data() {
     let unmounted = Facts { unmounted: Some("/d".to_owned()), ..member(3, "/d", false) };
-    for (third, key) in vec![
-        (member(3, "/d", false), "repair-first/survivor"),
-        (member(3, "/d", true), "repair-first/stopped"),
-        (Facts::default(), "repair-first/stopped"),
-        (unmounted, "repair-first/stopped"),
-    ] {
-        let nodes = [member(1, "/d", true), member(2, "/d", false), third];
-        assert_eq!(repair(&nodes).unwrap().key, key);
+    let key = |third| repair(&[member(1, "/d", true), member(2, "/d", false), third]).unwrap().key;
+    assert_eq!(key(member(3, "/d", false)), "repair-first/survivor");
+    for third in [member(3, "/d", true), Facts::default(), unmounted] {
+        assert_eq!(key(third), "repair-first/stopped");
     }
 }
 
