@@ -30,3 +30,14 @@ upgrade_other_package() {
   dpkg-deb --build other other.deb
   apt-get install --yes ./other.deb
 }
+
+# restore_own_snapshot MEMBERS: replaces the stopped member's data with own.db.
+restore_own_snapshot() (
+  # shellcheck disable=SC1091 # The file is on the machine.
+  . /etc/default/etcd
+  etcdctl snapshot restore own.db --data-dir restored --name "$ETCD_NAME" --initial-cluster "$1" \
+    --initial-cluster-token "$ETCD_INITIAL_CLUSTER_TOKEN" --initial-advertise-peer-urls "$ETCD_INITIAL_ADVERTISE_PEER_URLS"
+  rm -r /var/lib/etcd/member
+  mv restored/member /var/lib/etcd && rmdir restored
+  chown -R etcd: /var/lib/etcd
+)
