@@ -581,8 +581,8 @@ fn baseline() -> Vec<Test> {
     let Some(program) = super::setup::baseline::program() else { return Vec::new() };
     let mut tests = tests! { setup:
         baseline::up_takes_at_most_a_tenth_longer => installed(5).benchmark(),
-        baseline::check_and_status_take_at_most_a_tenth_longer => cluster(3).benchmark(),
-        baseline::backup_and_restart_take_at_most_a_tenth_longer => cluster(3).benchmark(),
+        baseline::check_and_status_take_at_most_a_tenth_longer => installed(3).benchmark(),
+        baseline::backup_and_restart_take_at_most_a_tenth_longer => installed(3).benchmark(),
         baseline::its_cluster_needs_no_restart_and_gets_no_new_rule_or_port => with_ufw(3),
     };
     tests.extend(tests! { tui:

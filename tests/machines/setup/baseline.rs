@@ -82,6 +82,8 @@ fn compare(name: &str, old: f64, new: f64) {
 pub(crate) fn check_and_status_take_at_most_a_tenth_longer(lab: &Lab) {
     let baseline = program().expect("a baseline");
     let current = lab::program();
+    // The baseline takes the newer defaults for differences, so it sets up the cluster.
+    timed_up(lab, &baseline);
     let [old, new] = race(lab, REPEATS * ROUNDS, [(&baseline, &["check"]), (&current, &["check"])]);
     compare("check", old, new);
 
@@ -103,6 +105,7 @@ pub(crate) fn check_and_status_take_at_most_a_tenth_longer(lab: &Lab) {
 
 pub(crate) fn backup_and_restart_take_at_most_a_tenth_longer(lab: &Lab) {
     let (baseline, current) = (program().expect("a baseline"), lab::program());
+    timed_up(lab, &baseline);
     lab.run_on(
         N1,
         "set -e; for n in $(seq 100); do head -c 1000000 /dev/urandom | etcdctl put key-$n; done\n",
@@ -115,7 +118,7 @@ pub(crate) fn backup_and_restart_take_at_most_a_tenth_longer(lab: &Lab) {
 
 /// A leader that stops hands over to another member, which the others count as an election.
 fn hand_over_the_leadership(lab: &Lab) {
-    lab.run_on(Scenario::prepared(lab).leader(), "systemctl restart etcd\n");
+    lab.run_on(Scenario::file_only(lab, 3).leader(), "systemctl restart etcd\n");
     wait_until("a member has counted the election", || {
         let now = jiff::Timestamp::now().as_second().unsigned_abs();
         let has_counted =

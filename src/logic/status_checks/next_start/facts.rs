@@ -128,10 +128,7 @@ impl StartFacts {
     /// `None` unless the same etcd was running from the first line to the last.
     pub(super) fn parse(output: &str) -> Option<Self> {
         let lines = Lines::new(output);
-        let is_unchanged = |line| lines.all("unit").any(|before| before == line);
-        if lines.first("afterward").is_none() || !lines.all("afterward").all(is_unchanged) {
-            return None;
-        }
+        lines.first("still")?;
 
         let (unit_files, drop_ins) = unit_files(&lines);
         let in_unit = shlex::split(lines.property("Environment")).unwrap_or_default();
@@ -245,9 +242,8 @@ fn files(lines: &Lines<'_>) -> BTreeMap<PathBuf, Answer<FileInfo>> {
 
     let mut files: BTreeMap<_, _> =
         found.into_iter().map(|(path, file)| (path, Answer::Found(file))).collect();
-    // A link that leads nowhere has both lines. systemd's is meant to be one.
-    let missing = lines.all("missing").filter(|path| *path != STARTED_LINK);
-    files.extend(missing.map(|path| (path.into(), Answer::Absent)));
+    // A link that leads nowhere has both lines.
+    files.extend(lines.all("missing").map(|path| (path.into(), Answer::Absent)));
     files
 }
 

@@ -3,7 +3,8 @@
 # cannot find out is left out. Lists have one item on each line.
 newline='
 '
-say() { for item in $2; do printf 'start %s %s\n' "$1" "$item"; done; }
+# shellcheck disable=SC2086 # one item on each line
+say() { [ -z "$2" ] || printf "start $1 %s\n" $2; }
 
 # Sets the variables that the functions below use. Fails unless etcd has finished its start.
 describe_unit() {
@@ -74,9 +75,9 @@ as_etcd() { setpriv --reuid "$uid" --regid "${gids%%,*}" --groups "$gids" "$@"; 
 describe_paths() {
   find -L "$@" -maxdepth 0 -printf 'start path %y %m %U %G %s %T@ %C@ %p\n'
   for path; do
-    [ ! -e "$path" ] || continue
+    if [ -e "$path" ] || [ "$path" = "$started_link" ]; then continue; fi
     # A path behind a folder that this user cannot enter is not known to be missing.
-    at=$(realpath -m "$path")
+    if [ -n "$is_root" ]; then at=/; else at=$(realpath -m "$path"); fi
     until [ -e "$at" ]; do at=${at%/*} && at=${at:-/}; done
     if [ -x "$at" ] || [ ! -d "$at" ]; then say missing "$path"; fi
   done
@@ -150,7 +151,8 @@ describe_data() {
   describe_settings
   has_account='' is_root=''
   ! describe_account || has_account=yes
-  [ "$(id -u)" != 0 ] || is_root=yes
+  # shellcheck disable=SC3067 # every sh has -O
+  [ ! -O /proc/1 ] || is_root=yes
 
   # Every word that looks like a path, and the folders above it.
   # shellcheck disable=SC2046 # one path on each line
@@ -169,6 +171,6 @@ describe_data() {
     describe_program
     describe_data
   fi
-  # The lines above may describe two processes, if etcd has stopped meanwhile.
-  say afterward "$(systemctl show etcd -p ActiveState,MainPID)"
+  # The lines above may describe two processes, if etcd has stopped meanwhile. /proc can hide other users' processes.
+  if [ -d "/proc/$pid" ] || [ "$(systemctl show etcd -p MainPID --value)" = "$pid" ]; then say still running; fi
 ) 2>/dev/null

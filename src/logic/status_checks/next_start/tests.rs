@@ -101,7 +101,7 @@ impl RunningNode {
              unit ExecStartPre={{ path=/bin/sh ; argv[]=/bin/sh -c : ; ignore_errors=no }}\n\
              unit EnvironmentFiles={ENV_FILE} (ignore_errors=yes)\nsettings-file {ENV_FILE}\n\
              path l 777 0 0 32 {link}.0 {link}.0 /run/systemd/units/invocation:etcd.service\n\
-             afterward MainPID=7",
+             still running",
             link = STARTED - 2,
         );
         lines.extend(unit.lines().map(str::to_owned));
@@ -268,9 +268,5 @@ fn what_only_root_can_tell_stays_unknown() {
 fn a_member_that_restarts_during_the_report_has_none() {
     let output = RunningNode::new(true).output();
     assert!(StartFacts::parse(&output).is_some());
-    assert_eq!(
-        StartFacts::parse(&output.replace("afterward MainPID=7", "afterward MainPID=0")),
-        None
-    );
-    assert_eq!(StartFacts::parse(&output.replace("start afterward MainPID=7", "")), None);
+    assert_eq!(StartFacts::parse(&output.replace("start still running", "")), None);
 }
