@@ -241,6 +241,9 @@ fn describe_fault(fault: &Fault) -> String {
             format!("the user {user} cannot {action} {}", path.display())
         }
         Fault::LostData(path) => format!("{} was deleted or replaced", path.display()),
+        Fault::DataElsewhere(path) => {
+            format!("its settings need {}, which is not the data that it has", path.display())
+        }
     }
 }
 

@@ -12,7 +12,7 @@ describe_unit() {
   case $unit in *ActiveState=active*) ;; *) return 1 ;; esac
   say unit "$unit"
 
-  user=root groups='' settings_files='' program='' has_capability=''
+  user=root groups='' environment='' settings_files='' program='' has_capability=''
   for line in $unit; do
     value=${line#*=}
     case $line in
@@ -20,6 +20,7 @@ describe_unit() {
       User=?*) user=$value ;;
       Group=?* | SupplementaryGroups=?*) groups="$groups $value" ;;
       AmbientCapabilities=*cap_dac_*) has_capability=yes ;;
+      Environment=*) environment=$value ;;
       EnvironmentFiles=*) settings_files=$settings_files${value% (*}$newline ;;
       ExecStart=*) value=${value#*path=} && program=${value%% *} ;;
     esac
@@ -55,16 +56,22 @@ describe_settings() {
   [ ! -r "/proc/$pid/environ" ] || say running "$(tr '\0' '\n' <"/proc/$pid/environ")"
 }
 
-# Sets $gids to the groups that the next start gives etcd, separated by commas.
+# Sets $uid, and $gids to the groups that the next start gives etcd, separated by commas.
 describe_account() {
   uid=$(id -u "$user") || { say no-user "$user" && return 1; }
-  gids=$(IFS=' ' && for gid in $(id -G "$user"); do printf '%s,' "$gid"; done)
-  for group in $(IFS=' ' && for word in $groups; do echo "$word"; done); do
-    entry=$(getent group "$group") || { say no-group "$group" && return 1; }
-    entry=${entry#*:*:}
-    gids=$gids${entry%%:*},
+  gids=
+  IFS=' '
+  # shellcheck disable=SC2046,SC2086 # lists of words
+  set -- $(id -G "$user") $groups
+  IFS=$newline
+  for group; do
+    case $group in *[!0-9]*)
+      entry=$(getent group "$group") || { say no-group "$group" && return 1; }
+      entry=${entry#*:*:}
+      group=${entry%%:*} ;;
+    esac
+    gids=${gids:+$gids,}$group
   done
-  gids=${gids%,}
   # A file's permissions say nothing about a process that may override them.
   [ -z "$has_capability" ] && say account "$uid $gids"
 }
@@ -122,13 +129,15 @@ check_open() {
 
 describe_data() {
   data='' wal='' previous=''
-  for item in $settings $arguments; do
+  IFS=" $newline"
+  for item in $environment $settings $arguments; do
     case $previous$item in
       ETCD_DATA_DIR=*) data=${item#*=} ;;
       ETCD_WAL_DIR=* | *-wal-dir=*) wal=${item#*=} ;;
     esac
     case $item in *-wal-dir) previous=$item= ;; *) previous= ;; esac
   done
+  IFS=$newline
   case $data in /*) ;; *) return ;; esac
   wal=${wal:-$data/member/wal}
 

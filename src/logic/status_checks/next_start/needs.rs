@@ -7,6 +7,7 @@ use itertools::Itertools;
 use super::facts::StartFacts;
 use crate::logic::{script::layout::ENV_FILE, survey::Answer};
 
+pub(super) const DATA_SETTINGS: [&str; 2] = ["ETCD_DATA_DIR", "ETCD_WAL_DIR"];
 /// The endings of the settings that name files to read. `auth-token` has them among its options.
 const FILE_SETTINGS: [&str; 5] = ["_FILE", "_CACERT", "_CERT", "_KEY", "_AUTH_TOKEN"];
 
@@ -88,7 +89,7 @@ impl StartFacts {
 
         Some(match (name, partner) {
             _ if !name.starts_with("ETCD_") => return None,
-            ("ETCD_DATA_DIR" | "ETCD_WAL_DIR", _) => Role::DataFolder,
+            _ if DATA_SETTINGS.contains(&name) => Role::DataFolder,
             ("ETCD_LOG_OUTPUTS", _) if !path.starts_with("/dev") => Role::Log,
             (_, Some(_)) if is_served => Role::Served,
             (_, Some(partner)) => Role::Paired { partner: partner.into() },

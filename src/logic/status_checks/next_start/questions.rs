@@ -9,7 +9,7 @@ use std::{
 use super::{
     facts::{DataFault, Settings, StartFacts},
     file::{FileInfo, FileKind, Right},
-    needs::{Need, Role},
+    needs::{DATA_SETTINGS, Need, Role},
     settings::{self, ChangedSetting},
 };
 use crate::logic::{
@@ -34,6 +34,8 @@ pub(super) enum Fault {
     },
     /// The file that the running etcd writes to is gone, or another one has its name.
     LostData(PathBuf),
+    /// The settings have changed, and lead to this path instead of the data.
+    DataElsewhere(PathBuf),
 }
 
 /// The answers for one node.
@@ -74,8 +76,12 @@ impl Answers {
 
     fn ask_of_all(&mut self, facts: &StartFacts, known: &Known<'_>) {
         self.faults.extend(facts.missing_account.clone().map(Fault::NoAccount));
+        self.changed_settings = settings::changes(facts, known);
         for need in facts.needs() {
             match fault(facts, &need) {
+                Answer::Found(Fault::LostData(path)) if self.may_name_other_data(facts) => {
+                    self.add(Fault::DataElsewhere(path));
+                }
                 Answer::Found(fault) => {
                     self.add(fault);
                     continue;
@@ -92,8 +98,15 @@ impl Answers {
 
         let removed = facts.drop_ins.iter().filter(|path| facts.file(path) == Answer::Absent);
         self.changed_files.extend(removed.cloned());
-        self.changed_settings = settings::changes(facts, known);
         self.unknown.extend(facts.unread_settings.iter().cloned());
+    }
+
+    /// Data that is only misnamed must not be replaced, so it counts as lost only with proof.
+    fn may_name_other_data(&self, facts: &StartFacts) -> bool {
+        if facts.running.is_none() {
+            return settings::may_have_changed(facts);
+        }
+        self.changed_settings.iter().any(|change| DATA_SETTINGS.contains(&&*change.variable))
     }
 }
 

@@ -27,8 +27,7 @@ pub(super) struct ChangedSetting {
 /// for them, if that run has seen this process.
 pub(super) fn changes(facts: &StartFacts, known: &Known<'_>) -> Vec<ChangedSetting> {
     // Otherwise, a difference has a source that is not listed here, and no restart would end it.
-    let mut sources = facts.settings_files.iter().chain(&facts.unit_file).chain(&facts.drop_ins);
-    if !facts.knows_settings() || sources.all(|path| is_touched(facts, path) == Some(false)) {
+    if !facts.knows_settings() || !may_have_changed(facts) {
         return Vec::new();
     }
 
@@ -55,6 +54,11 @@ fn differences(running: &Settings, next: &Settings) -> Vec<ChangedSetting> {
         ChangedSetting { variable: variable.clone(), running: value(running), next: value(next) }
     });
     changes.filter(ChangedSetting::matters).collect()
+}
+
+pub(super) fn may_have_changed(facts: &StartFacts) -> bool {
+    let mut sources = facts.settings_files.iter().chain(&facts.unit_file).chain(&facts.drop_ins);
+    sources.any(|path| is_touched(facts, path) != Some(false))
 }
 
 /// Whether anything has happened to a file since etcd started, even if it has kept its date.

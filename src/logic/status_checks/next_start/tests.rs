@@ -160,6 +160,15 @@ fn what_a_start_needs_has_to_be_there_and_usable() {
         ("the user etcd cannot run /usr/bin/etcd", |n| n.file(PROGRAM).mode = "644"),
         ("the user etcd cannot write to /var/lib/etcd", |n| n.file(DATA).mode = "500"),
         ("/var/lib/etcd/db was deleted or replaced", |n| n.add("data-replaced /var/lib/etcd/db")),
+        ("/var/lib/etcd was deleted or replaced", |n| n.file(DATA).is_missing = true),
+        (
+            "its settings need /srv, which is not the data that it has; \
+             ETCD_DATA_DIR is now /srv, and was /var/lib/etcd at the start",
+            |n| {
+                n.edit("ETCD_DATA_DIR=/srv");
+                n.file("/srv").is_missing = true;
+            },
+        ),
         ("systemd cannot load its unit", |n| n.add("unit LoadState=bad-setting")),
         ("/etc/jwt.pem is missing", |n| {
             n.has("ETCD_AUTH_TOKEN=jwt,priv-key=/etc/jwt.pem,ttl=1m");
