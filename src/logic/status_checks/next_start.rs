@@ -32,6 +32,7 @@ use crate::{
             Script, ScriptBuilder,
             layout::{
                 CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, ENV_FILE, KEY, LOCAL_UNIT_PATH,
+                RELEASES_DIR,
             },
         },
         steps::install::{drop_in, tarball},
@@ -202,6 +203,7 @@ fn of_start(
 }
 
 fn kind_of(fault: &Fault, observed: &Observed<'_>) -> Kind {
+    let is_release = observed.cluster.etcd.version.is_some();
     match fault {
         Fault::LostData(_) => Kind::LostData,
         Fault::Missing(path) | Fault::Empty(path) | Fault::Denied { path, .. }
@@ -209,6 +211,8 @@ fn kind_of(fault: &Fault, observed: &Observed<'_>) -> Kind {
         {
             Kind::OwnFile
         }
+        Fault::Missing(path) if is_release && path.starts_with(RELEASES_DIR) => Kind::OwnFile,
+        Fault::NoUnit if is_release => Kind::OwnFile,
         _ => Kind::OtherFault,
     }
 }
@@ -232,6 +236,7 @@ fn describe_fault(fault: &Fault) -> String {
     match fault {
         Fault::Missing(path) => format!("{} is missing", path.display()),
         Fault::NoAccount(name) => format!("{name} does not exist"),
+        Fault::NoUnit => "its unit etcd.service is missing".to_owned(),
         Fault::BadUnit => "systemd cannot load its unit".to_owned(),
         Fault::Empty(path) => format!("{} is empty", path.display()),
         Fault::NoFile(path) => format!("{} is a folder", path.display()),

@@ -120,7 +120,7 @@ impl StartFacts {
         Script::builder()
             .var("properties", PROPERTIES)
             .var("started_link", STARTED_LINK)
-            .var("record", APPLIED_RECORD)
+            .var("dated_paths", [APPLIED_RECORD, drop_in::DIR].join("\n"))
             .var("compared_files", COMPARED_FILES.join("\n"))
             .include(include_str!("facts.sh"))
     }

@@ -165,7 +165,7 @@ describe_data() {
 
   # Every word that looks like a path, and the folders above it.
   # shellcheck disable=SC2046 # one path on each line
-  set -- $(printf '%s\n' "$started_link" "$record" "$unit" "$unit_files" "$settings_files" "$settings" "$arguments" |
+  set -- $(printf '%s\n' "$started_link" "$dated_paths" "$unit" "$unit_files" "$settings_files" "$settings" "$arguments" |
     awk -F '[ ,="]' '{
       sub(/ ; argv.*/, "")
       for (i = 1; i <= NF; i++)

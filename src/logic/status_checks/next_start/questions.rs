@@ -13,7 +13,8 @@ use super::{
     settings::{self, ChangedSetting},
 };
 use crate::logic::{
-    script::layout::LOCAL_UNIT_PATH, steps::applied::AppliedRecord, survey::Answer,
+    steps::{applied::AppliedRecord, install::drop_in},
+    survey::Answer,
 };
 
 /// Why the next start will fail.
@@ -22,6 +23,7 @@ pub(super) enum Fault {
     Missing(PathBuf),
     /// The unit names a user or group that does not exist.
     NoAccount(String),
+    NoUnit,
     /// systemd has refused the unit's text.
     BadUnit,
     Empty(PathBuf),
@@ -60,7 +62,7 @@ pub(super) struct Known<'a> {
 pub(super) fn ask(facts: &StartFacts, known: &Known<'_>) -> Answers {
     let mut answers = Answers::default();
     match facts.load_state.as_str() {
-        _ if facts.unit_file.is_none() => answers.add(Fault::Missing(LOCAL_UNIT_PATH.into())),
+        _ if facts.unit_file.is_none() => answers.add(Fault::NoUnit),
         "loaded" => answers.ask_of_all(facts, known),
         // A unit that does not start at boot has its own finding.
         "masked" => {}
@@ -98,6 +100,11 @@ impl Answers {
 
         let removed = facts.drop_ins.iter().filter(|path| facts.file(path) == Answer::Absent);
         self.changed_files.extend(removed.cloned());
+        // After a reload, only its folder's date is left of a drop-in that was deleted.
+        let folder = facts.file(Path::new(drop_in::DIR));
+        if folder.found().is_some_and(|folder| Some(folder.modified) > facts.started) {
+            self.unknown.insert(drop_in::DIR.into());
+        }
         self.unknown.extend(facts.unread_settings.iter().cloned());
     }
 

@@ -1,6 +1,9 @@
 //! Compares the settings of the next start with those of the running etcd.
 
-use std::{collections::BTreeSet, path::Path};
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+};
 
 use super::{
     facts::{Settings, StartFacts},
@@ -9,7 +12,7 @@ use super::{
 use crate::logic::{
     reconcile::{NO_TICK_ADVANCE, PRE_VOTE},
     script::layout::APPLIED_RECORD,
-    steps::configure::env_file::normalize,
+    steps::{configure::env_file::normalize, install::drop_in},
     survey::Answer,
 };
 
@@ -57,7 +60,8 @@ fn differences(running: &Settings, next: &Settings) -> Vec<ChangedSetting> {
 }
 
 pub(super) fn may_have_changed(facts: &StartFacts) -> bool {
-    let mut sources = facts.settings_files.iter().chain(&facts.unit_file).chain(&facts.drop_ins);
+    let files = facts.settings_files.iter().chain(&facts.unit_file).chain(&facts.drop_ins);
+    let mut sources = files.map(PathBuf::as_path).chain([Path::new(drop_in::DIR)]);
     sources.any(|path| is_touched(facts, path) != Some(false))
 }
 

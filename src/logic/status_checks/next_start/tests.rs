@@ -8,7 +8,10 @@ use super::{
     facts::StartFacts,
     questions::{Known, ask},
 };
-use crate::logic::script::layout::{APPLIED_RECORD, CA, CERT, ENV_FILE, KEY};
+use crate::logic::{
+    script::layout::{APPLIED_RECORD, CA, CERT, ENV_FILE, KEY},
+    steps::install::drop_in,
+};
 
 const STARTED: u32 = 1000;
 const UNIT: &str = "/lib/systemd/system/etcd.service";
@@ -48,6 +51,7 @@ impl RunningNode {
         for path in [UNIT, ENV_FILE, APPLIED_RECORD, CA, CERT, "/bin/sh"] {
             node.file(path);
         }
+        node.file(drop_in::PATH);
         node.file(PROGRAM).mode = "755";
         (node.file(KEY).mode, node.file(KEY).owner) = ("640", [0, 100]);
         let data = node.file(DATA);
@@ -229,6 +233,14 @@ fn only_a_new_meaning_makes_a_restart_pending() {
             n.running.push("ETCD_PRE_VOTE=true".to_owned());
             n.write(ENV_FILE);
         }),
+        (
+            "ETCD_LOG_LEVEL is now not set, and was warn at the start; \
+             ?/etc/systemd/system/etcd.service.d",
+            |n| {
+                n.running.push("ETCD_LOG_LEVEL=warn".to_owned());
+                n.write(drop_in::DIR);
+            },
+        ),
         // No restart would end a difference whose source is not a file.
         ("", |n| n.running.push("ETCD_LOG_LEVEL=warn".to_owned())),
         ("", |n| [CERT, KEY, "/bin/sh", PROGRAM].into_iter().for_each(|path| n.write(path))),
