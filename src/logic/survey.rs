@@ -54,6 +54,8 @@ use crate::{
 /// How much of a PEM file is read.
 const MAX_PEM_BYTES: usize = 200_000;
 
+/// Defines the shell function `has_localhost`, which succeeds if the node resolves that name.
+pub(crate) const HAS_LOCALHOST: &str = include_str!("survey/has_localhost.sh");
 /// Defines the shell function `connect HOST PORT`.
 pub(crate) const CONNECT: &str = include_str!("survey/connect.sh");
 
@@ -123,6 +125,7 @@ fn build(name: &str, address: &str, peers: &[String], data_dir: &str) -> Script 
         .include(firewall::READ_FIREWALL)
         .include(route::FUNCTION)
         .include(settings::READ_SETTINGS)
+        .include(HAS_LOCALHOST)
         .include(process::FUNCTIONS)
         .include(starter::FUNCTIONS)
         .include(wal::HAS_NO_DATA)

@@ -178,7 +178,9 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         }
         Action::StartAlone => vec![recover::force_new_cluster(node, assignment)],
         Action::Switch => {
-            let tasks = [start::reload_units(node.facts), restart_member::task(assignment, node)];
+            // The survey misses a drop-in that systemd has not noticed, and a restart has to apply it.
+            let reload = start::reload_units(node.facts).passed_in_survey(false);
+            let tasks = [reload, restart_member::task(assignment, node)];
             address::routes(assignment, node).chain(tasks).collect()
         }
         // A switch has reloaded the unit already.

@@ -236,6 +236,7 @@ fn describe_fault(fault: &Fault) -> String {
     match fault {
         Fault::Missing(path) => format!("{} is missing", path.display()),
         Fault::NoAccount(name) => format!("{name} does not exist"),
+        Fault::UnknownHost(name) => format!("the name {name} is missing from /etc/hosts"),
         Fault::NoUnit => "its unit etcd.service is missing".to_owned(),
         Fault::BadUnit => "systemd cannot load its unit".to_owned(),
         Fault::Empty(path) => format!("{} is empty", path.display()),

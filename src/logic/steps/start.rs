@@ -71,15 +71,11 @@ fn unit_has(facts: &Facts, property: &str, expected: &str) -> bool {
 }
 
 pub(crate) fn reload_units(facts: &Facts) -> Task {
-    // systemd does not notice the first drop-in of a unit by itself.
-    let probe = Script::builder()
-        .var("drop_in", drop_in::PATH)
-        .include(include_str!("start/probe_loaded.sh"));
     Task::new(
         Step::Start,
         task_name::LOADED,
         "Reload systemd's unit files",
-        probe.build(),
+        Script::new(include_str!("start/probe_loaded.sh")),
         Script::new("systemctl daemon-reload\n"),
     )
     .with_command("systemctl daemon-reload")

@@ -177,8 +177,7 @@ done
 [ $# = 0 ] || stat -c 'mode %a %n' "$@" 2>/dev/null
 survey_restrictions
 # etcd listens on localhost.
-grep -qsE '^[^#]*[[:space:]]localhost([[:space:]#]|$)' /etc/hosts ||
-  timeout 2 getent ahosts localhost >/dev/null || echo "nolocalhost"
+has_localhost || echo "nolocalhost"
 [ -e /etc/default/etcd ] && read_settings /etc/default/etcd | LC_ALL=C sort | sed -e 's/^/setting /' -e 200q
 is_configured=
 if profile_is_managed; then

@@ -24,7 +24,7 @@ list_cases() {
   done
   grep -o '^ETCD_[A-Z_]*' "$settings" | sed 's/^/spoil /'
   printf '%s\n' 'add ETCD_MAX_TXN_OPS=7d' 'add ETCD_CLIENT_CRL_FILE=/etc/none' 'add DAEMON_ARGS=--none' \
-    "rename $(systemctl show etcd -p User --value)"
+    'forget /etc/hosts' "rename $(systemctl show etcd -p User --value)"
 }
 
 # harm HARM THING: keeps the original, so that etcd's open files stay whole.
@@ -42,6 +42,7 @@ harm() {
       ;;
     spoil) cp -p "$settings" $aside && sed -i "s|^$2=.*|$2=garbage|" "$settings" ;;
     add) cp -p "$settings" $aside && echo "$2" >>"$settings" ;;
+    forget) cp -p "$2" $aside && sed -i /localhost/d "$2" ;;
     rename) sed -i "s/^$2:/former-$2:/" /etc/passwd ;;
   esac
 }
@@ -76,6 +77,7 @@ undo() {
     *,/var/lib/*,survived) ;;
     remove,* | change,*) rm -rf "$2" && mv $aside "$2" ;;
     spoil,* | add,*) cp -p $aside "$settings" ;;
+    forget,*) cp -p $aside "$2" ;;
     rename,*) sed -i "s/^former-$2:/$2:/" /etc/passwd ;;
   esac
   rm -rf $aside /var/lib/etcd/default

@@ -15,17 +15,19 @@ use crate::{
             layout::{APPLIED_RECORD, CA, CLIENT_CA, LOCAL_UNIT_PATH},
         },
         steps::install::drop_in,
-        survey::Answer,
+        survey::{Answer, HAS_LOCALHOST},
     },
 };
 
 /// systemd creates this link at each start, so its time comes from the same clock as a file's.
 const STARTED_LINK: &str = "/run/systemd/units/invocation:etcd.service";
+/// systemd makes this folder again at each reload.
+const GENERATED_UNITS: &str = "/run/systemd/generator";
 /// The public files whose text quorate knows, and which only a start reads.
 const COMPARED_FILES: [&str; 4] = [CA, CLIENT_CA, LOCAL_UNIT_PATH, drop_in::PATH];
 /// The kernel's clock for files advances at least this often.
 const CLOCK_TICK: Duration = Duration::from_millis(10);
-const PROPERTIES: &str = "LoadState,ActiveState,MainPID,InactiveExitTimestampMonotonic,\
+const PROPERTIES: &str = "LoadState,NeedDaemonReload,ActiveState,MainPID,InactiveExitTimestampMonotonic,\
     ExecMainStartTimestampMonotonic,DropInPaths,User,Group,SupplementaryGroups,AmbientCapabilities,\
     Environment,EnvironmentFiles,ExecCondition,ExecStartPre,ExecStart,ExecStartPost";
 
@@ -38,6 +40,10 @@ pub(super) struct StartFacts {
     pub load_state: String,
     pub unit_file: Option<PathBuf>,
     pub drop_ins: BTreeSet<PathBuf>,
+    /// The drop-ins that systemd has not read. It does not notice a unit's first one by itself.
+    pub unloaded_drop_ins: BTreeSet<PathBuf>,
+    /// systemd sets this if a file of the unit is newer than what it has read, but also for other reasons.
+    needs_reload: bool,
     pub user: String,
     /// `None` if the user's rights are unknown.
     pub account: Option<Account>,
@@ -55,6 +61,8 @@ pub(super) struct StartFacts {
     pub optional_files: BTreeSet<PathBuf>,
     /// Those of them that this user cannot read.
     pub unread_settings: Vec<PathBuf>,
+    /// A name in the settings that the node cannot resolve.
+    pub unknown_host: Option<String>,
     /// The variables that the next start gets.
     pub settings: Settings,
     /// The variables of the process. Only root can read them.
@@ -120,8 +128,9 @@ impl StartFacts {
         Script::builder()
             .var("properties", PROPERTIES)
             .var("started_link", STARTED_LINK)
-            .var("dated_paths", [APPLIED_RECORD, drop_in::DIR].join("\n"))
+            .var("dated_paths", [APPLIED_RECORD, drop_in::DIR, GENERATED_UNITS].join("\n"))
             .var("compared_files", COMPARED_FILES.join("\n"))
+            .include(HAS_LOCALHOST)
             .include(include_str!("facts.sh"))
     }
 
@@ -143,6 +152,8 @@ impl StartFacts {
         Some(Self {
             load_state: lines.property("LoadState").to_owned(),
             unit_file: unit_files.into_iter().next(),
+            unloaded_drop_ins: unloaded(&lines, &drop_ins),
+            needs_reload: lines.property("NeedDaemonReload") == "yes",
             drop_ins,
             user: lines.property("User").to_owned(),
             account: lines.first("account").and_then(Account::parse),
@@ -157,6 +168,7 @@ impl StartFacts {
             settings_files: lines.paths("settings-file"),
             optional_files: optional.map(PathBuf::from).collect(),
             unread_settings: lines.paths("unread-settings"),
+            unknown_host: lines.first("unknown-host").map(str::to_owned),
             settings: assignments(in_unit.chain(lines.all("setting"))),
             running: lines.first("running").map(|_| assignments(lines.all("running"))),
             flags: flags(&lines.all("argument").collect::<Vec<_>>()),
@@ -178,6 +190,14 @@ impl StartFacts {
     /// The lines of a file that is not empty, if it is one of those that quorate knows.
     pub(super) fn text(&self, path: &Path) -> Option<&str> {
         self.texts.get(path).map(String::as_str)
+    }
+
+    /// Whether a file of the unit is newer than what systemd has read. A restart does not read it.
+    pub(super) fn awaits_reload(&self, path: &Path) -> bool {
+        let modified = |path| self.file(path).found().map(|file| file.modified);
+        let is_newer = modified(path).zip(modified(Path::new(GENERATED_UNITS)));
+        self.unloaded_drop_ins.contains(path)
+            || (self.needs_reload && is_newer.is_some_and(|(file, reload)| file > reload))
     }
 
     /// Whether the file has got new content since etcd started. A new mode or owner is no new content.
@@ -207,6 +227,13 @@ fn unit_files(lines: &Lines<'_>) -> (Vec<PathBuf>, BTreeSet<PathBuf>) {
     let loaded = lines.property("DropInPaths").split(' ');
     drop_ins.extend(loaded.filter(|path| path.contains("/system/etcd.service.d/")).map(Into::into));
     (units, drop_ins.into_iter().collect())
+}
+
+/// A drop-in in `/etc` hides those of the same name elsewhere.
+fn unloaded(lines: &Lines<'_>, drop_ins: &BTreeSet<PathBuf>) -> BTreeSet<PathBuf> {
+    let loaded = lines.property("DropInPaths").split(' ');
+    let loaded: Vec<_> = loaded.map(|path| Path::new(path).file_name()).collect();
+    drop_ins.iter().filter(|path| !loaded.contains(&path.file_name())).cloned().collect()
 }
 
 /// The program in a command as `systemctl show` prints it: `{ path=/usr/bin/etcd ; argv[]=… }`.

@@ -33,6 +33,7 @@ describe_unit() {
         [ ! -e "$file" ] || echo "$file"
       done
     done
+    for file in /etc/systemd/system/service.d/*.conf; do [ ! -e "$file" ] || echo "$file"; done
   )
   say unit-file "$unit_files"
 }
@@ -50,6 +51,7 @@ describe_settings() {
     fi
   done
   say setting "$settings"
+  case $settings in *//localhost:*) has_localhost || say unknown-host localhost ;; esac
 
   arguments=$(tr '\0' '\n' <"/proc/$pid/cmdline")
   say argument "$arguments"
@@ -146,10 +148,17 @@ describe_data() {
   newest=$(set +f && for file in "$wal"/*.wal; do :; done && echo "$file")
   if [ -e "$newest" ]; then check_open "$newest"; else say data-missing "$wal"; fi
   find "/proc/$pid/fd" -lname '*.wal (deleted)' -printf 'start data-missing %l\n' -quit
-  # etcd deletes old snapshots, which then cannot be read either.
-  [ -z "$has_account" ] || as_etcd find "$data/member/" "$wal/" \
-    \( ! -readable -o \( -type d -o -name db -o -name '*.wal' \) ! -writable -o -type d ! -executable \) \
-    -exec test -e {} \; -printf 'start data-denied %p\n' -quit
+  [ -n "$has_account" ] || return 0
+  set +f
+  # shellcheck disable=SC2016 # the inner shell expands them
+  as_etcd sh -c 'for path; do
+    case $path in
+      */) [ -r "$path" ] && [ -w "$path" ] && [ -x "$path" ] ;;
+      *.snap) [ -r "$path" ] ;;
+      *) [ -r "$path" ] && [ -w "$path" ] ;;
+    esac || [ ! -e "${path%/}" ] || printf "start data-denied %s\n" "${path%/}"
+  done' sh "$data/member/" "$data/member/snap/" "$wal/" "$data/member/snap/db" "$wal"/*.wal "$data"/member/snap/*.snap
+  set -f
 }
 
 (

@@ -23,6 +23,7 @@ pub(super) enum Fault {
     Missing(PathBuf),
     /// The unit names a user or group that does not exist.
     NoAccount(String),
+    UnknownHost(String),
     NoUnit,
     /// systemd has refused the unit's text.
     BadUnit,
@@ -78,6 +79,7 @@ impl Answers {
 
     fn ask_of_all(&mut self, facts: &StartFacts, known: &Known<'_>) {
         self.faults.extend(facts.missing_account.clone().map(Fault::NoAccount));
+        self.faults.extend(facts.unknown_host.clone().map(Fault::UnknownHost));
         self.changed_settings = settings::changes(facts, known);
         for need in facts.needs() {
             match fault(facts, &need) {
@@ -214,6 +216,7 @@ fn has_changed(facts: &StartFacts, Need { path, role }: &Need, known: &Known<'_>
             let own = known.texts.iter().find(|(known, _)| Path::new(known) == path);
             match own.zip(facts.text(path)) {
                 Some(((_, own), text)) if meaning(own) == meaning(text) => Some(false),
+                _ if *role == Role::Unit && facts.awaits_reload(path) => Some(true),
                 Some(_) => facts.started.map(|_| is_written != Some(false)),
                 None => is_written,
             }

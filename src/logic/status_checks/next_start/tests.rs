@@ -241,6 +241,20 @@ fn only_a_new_meaning_makes_a_restart_pending() {
                 n.write(drop_in::DIR);
             },
         ),
+        // etcd has restarted since, but systemd has not read the file.
+        ("/etc/systemd/system/etcd.service.d/site.conf has changed", |n| {
+            n.add(&format!("unit-file {DROP_IN}"));
+            n.file(DROP_IN);
+        }),
+        ("/lib/systemd/system/etcd.service has changed", |n| {
+            n.add("unit NeedDaemonReload=yes");
+            n.file("/run/systemd/generator").modified = STARTED - 9;
+        }),
+        // Another unit was enabled.
+        ("", |n| {
+            n.add("unit NeedDaemonReload=yes");
+            n.file("/run/systemd/generator");
+        }),
         // No restart would end a difference whose source is not a file.
         ("", |n| n.running.push("ETCD_LOG_LEVEL=warn".to_owned())),
         ("", |n| [CERT, KEY, "/bin/sh", PROGRAM].into_iter().for_each(|path| n.write(path))),

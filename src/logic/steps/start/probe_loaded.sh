@@ -1,7 +1,8 @@
-case $(systemctl show etcd -p NeedDaemonReload,DropInPaths) in
-  *NeedDaemonReload=yes*) ;;
-  *"$drop_in"*) exit 0 ;;
-  *) [ -e "$drop_in" ] || exit 0 ;;
-esac
-echo 'systemd has not reloaded the unit since it changed'
-exit 1
+unit=$(systemctl show etcd -p NeedDaemonReload,DropInPaths)
+is_loaded=yes
+case $unit in *NeedDaemonReload=yes*) is_loaded= ;; esac
+# systemd does not notice the first drop-in of a folder by itself.
+for file in /etc/systemd/system/etcd.service.d/*.conf /etc/systemd/system/service.d/*.conf /run/systemd/system/etcd.service.d/*.conf; do
+  case $unit in *"/${file##*/}"*) ;; *) [ ! -e "$file" ] || is_loaded= ;; esac
+done
+[ -n "$is_loaded" ] || { echo 'systemd has not reloaded the unit since it changed'; exit 1; }
