@@ -85,7 +85,8 @@ pub(crate) fn v2_keys_survive_recover_and_a_restore_says_that_they_are_lost(lab:
     (cluster.version, cluster.settings) = (Some(PREVIOUS), "enable-v2 = true");
     cluster.run(&["up"]).assert_exit(0);
     let v2 = |method, path: &str| {
-        cluster.send(N1, &Request { method, path: format!("/v2/keys/{path}"), body: None })
+        let body = (method == "PUT").then(String::new);
+        cluster.send(N1, &Request { method, path: format!("/v2/keys/{path}"), body })
     };
     v2("PUT", "x?value=kept").expect("a v2 key");
     lab.run_on(N1, "etcdctl put k v\n");

@@ -76,7 +76,8 @@ pub(crate) fn a_dropped_flag_or_v2_data_stops_the_upgrade_to_3_6(lab: &Lab) {
     let up = cluster.run_sparing(&cluster.nodes, &["up"]);
     assert!([1, 3].contains(&up.assert_prints("enable-v2").code), "{}", up.output());
 
-    let put = Request { method: "PUT", path: "/v2/keys/a?value=1".to_owned(), body: None };
+    let put =
+        Request { method: "PUT", path: "/v2/keys/a?value=1".to_owned(), body: Some(String::new()) };
     cluster.send(N1, &put).expect("a v2 key");
     cluster.settings = "";
     cluster.run(&["plan", "--live"]).assert_exit(3).assert_prints("v2");

@@ -199,7 +199,7 @@ fn what_a_start_needs_has_to_be_there_and_usable() {
 fn only_a_new_meaning_makes_a_restart_pending() {
     assert_as_root(&[
         ("ETCD_LOG_LEVEL is now warn, and was not set at the start", |n| {
-            n.edit("ETCD_LOG_LEVEL=warn")
+            n.edit("ETCD_LOG_LEVEL=warn");
         }),
         ("GOMEMLIMIT has changed", |n| n.edit("GOMEMLIMIT=lots")),
         ("ETCD_DISCOVERY_PASSWORD is now …, and was not set at the start", |n| {
