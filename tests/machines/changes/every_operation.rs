@@ -92,6 +92,11 @@ fn check(lab: &Lab, kind: OperationKind, task: &str, command: &[&str]) {
     let (ended, log) = (run.finish(), run.log());
 
     let json = ended.stdout.lines().filter(|line| line.starts_with('{'));
+    // Only the output's last record also has the reason for a failure.
+    let json = json.map(|line| match line.split_once(r#"},"error":{"#) {
+        Some((record, _)) if record.contains(r#""is":"run_ended""#) => format!("{record}}}}}"),
+        _ => line.to_owned(),
+    });
     assert!(json.eq(log.lines()), "promise 8:\n{}", ended.output());
     assert_ran_as_logged(lab, &log);
     assert!([0, 130].contains(&ended.code), "promise 16:\n{}", ended.output());
