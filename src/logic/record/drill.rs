@@ -1,7 +1,13 @@
-//! The events of a drill, which stops members on purpose while one client writes and another reads.
+//! The events of a drill, which stops members or splits the network on purpose, while clients
+//! write and read.
+
+pub mod split;
+
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use self::split::SplitEvent;
 use crate::cluster::{MemberId, MemberName};
 
 /// An event in a drill.
@@ -41,6 +47,10 @@ pub enum DrillEvent {
         leader: Option<MemberId>,
         term: u64,
     },
+    /// The commit index of each member that answers. It changes with every write.
+    Committed { indexes: BTreeMap<MemberName, u64> },
+    /// An event of a split.
+    Split(SplitEvent),
     /// A quorum now follows `node` as its leader.
     Leads { node: MemberName, term: u64, followers: Vec<MemberName> },
     /// Client activity in the last 100 ms.

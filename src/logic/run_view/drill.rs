@@ -137,7 +137,7 @@ impl DrillState {
             DrillEvent::Checked { written, lost, .. } => self.checked = Some((*written, *lost)),
             DrillEvent::Ended => self.ended = true,
             DrillEvent::Stopped { .. } => self.plain = Some(0),
-            DrillEvent::Unknown => {}
+            DrillEvent::Committed { .. } | DrillEvent::Split(_) | DrillEvent::Unknown => {}
         }
     }
 
