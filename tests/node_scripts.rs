@@ -305,7 +305,11 @@ fn add_independent_scripts(scripts: &mut Scripts, cluster: &Cluster) {
     let member = &cluster.members[0];
     scripts.add("survey", [survey::script(cluster, member), survey::script_alone()]);
     scripts.add("pem_files", [Listing::script("jo", ""), KeyMatch::script("/a.key", &["00"])]);
-    scripts.add("journal", [survey::journal::script("s=1;i=2")]);
+    scripts.add(
+        "journal",
+        [survey::journal::Topic::All, survey::journal::Topic::Elections]
+            .map(|topic| survey::journal::script("s=1;i=2", topic)),
+    );
     scripts.add("firewall_survey", [survey::firewall_survey::script(member)]);
     scripts.add("node report", [NodeReport::script(cluster, true)]);
     scripts.add("evidence", [evidence::script(cluster, member, &["an error".to_owned()])]);
@@ -316,6 +320,9 @@ fn add_independent_scripts(scripts: &mut Scripts, cluster: &Cluster) {
     let lock = NodeLock { run, user, host, cluster: cluster.name.clone() };
     scripts.add("lock", [lock.acquire(), lock.release()]);
     scripts.add_tasks([drill::stop(), drill::start(), schedule::remove(Step::Reset)]);
+    let cut = drill::split::cut(&[member.address.ip()], &[2379, 2380].into());
+    scripts.add_tasks([drill::split::set_timer(), cut, drill::split::heal()]);
+    scripts.add("renewal", [drill::renew_timer(drill::TIMER)]);
     let members: Vec<_> =
         cluster.members.iter().map(|member| (&member.name, member.address)).collect();
     let placeholders = Placeholders::new(&member.name, &members, None);

@@ -1,6 +1,7 @@
 //! A course's own machines. Their cluster file calls them disposable, and the user confirms that.
+//! For a drill on a lab's machines, the confirmation alone is enough.
 //!
-//! The confirmation belongs to this cluster file's path, to the route to each machine, and to its
+//! A confirmation belongs to this cluster file's path, to the route to each machine, and to its
 //! host key. So neither a copy nor an edit of the file extends it to other machines.
 
 use std::sync::Arc;
@@ -11,7 +12,7 @@ use crate::{
     logic::machine_kind::MachineKind,
     runtime::{
         engine::connector::ssh::MachineGuard,
-        history::lab_record::{self, DisposableMachine, LabRecord, Route},
+        history::lab_record::{self, DisposableMachine, Route},
     },
 };
 
@@ -20,7 +21,7 @@ pub(crate) fn machine_kind(loaded: &LoadedCluster) -> MachineKind {
     if loaded.practice {
         MachineKind::Practice
     } else if loaded.cluster.disposable
-        && is_confirmed(&loaded.cluster, &lab_record::read(&loaded.lab_key()))
+        && is_confirmed(&loaded.cluster, &lab_record::read(&loaded.lab_key()).disposable)
     {
         MachineKind::Disposable
     } else if loaded.cluster.purpose.is_lab() {
@@ -41,16 +42,33 @@ pub(crate) fn confirm(loaded: &LoadedCluster) -> Result<()> {
         .failed_to("save your confirmation")
 }
 
-/// Keeps logins to confirmed machines from reaching other ones.
+pub(crate) fn is_confirmed_for_drills(loaded: &LoadedCluster) -> bool {
+    is_confirmed(&loaded.cluster, &lab_record::read(&loaded.lab_key()).disposable_for_drills)
+}
+
+/// Records that a drill may split the network of a lab's machines, or cost their quorum.
+pub(crate) fn confirm_for_drills(loaded: &LoadedCluster) -> Result<()> {
+    let machines = unvisited_machines(&loaded.cluster);
+    lab_record::update(&loaded.lab_key(), |record| record.disposable_for_drills = machines)
+        .failed_to("save your confirmation")
+}
+
+/// Keeps a confirmation from covering other machines than it was given for. A course must not even
+/// log in to those, but a drill only has to ask again.
 pub(crate) fn guard(loaded: &LoadedCluster) -> Option<MachineGuard> {
-    if machine_kind(loaded) != MachineKind::Disposable {
+    let kind = machine_kind(loaded);
+    if !matches!(kind, MachineKind::Lab | MachineKind::Disposable) {
         return None;
     }
     let key = loaded.lab_key();
     let cluster = loaded.cluster.clone();
     Some(Arc::new(move |member, host_key| {
-        let admit = |record: &mut LabRecord| admit(record, &route(&cluster, member), host_key);
-        lab_record::update(&key, admit).unwrap_or(false)
+        let route = route(&cluster, member);
+        let is_admitted = lab_record::update(&key, |record| {
+            admit(&mut record.disposable_for_drills, &route, host_key);
+            admit(&mut record.disposable, &route, host_key)
+        });
+        kind == MachineKind::Lab || is_admitted.unwrap_or(false)
     }))
 }
 
@@ -59,21 +77,21 @@ fn unvisited_machines(cluster: &Cluster) -> Vec<DisposableMachine> {
     cluster.members.iter().map(machine).collect()
 }
 
-fn is_confirmed(cluster: &Cluster, record: &LabRecord) -> bool {
-    let is_listed = |route: Route| record.disposable.iter().any(|listed| listed.route == route);
+fn is_confirmed(cluster: &Cluster, confirmed: &[DisposableMachine]) -> bool {
+    let is_listed = |route: Route| confirmed.iter().any(|listed| listed.route == route);
     cluster.members.iter().all(|member| is_listed(route(cluster, member)))
 }
 
 /// Remembers a machine's first host key. Another key ends the confirmation of all machines.
-fn admit(record: &mut LabRecord, route: &Route, host_key: &str) -> bool {
+fn admit(confirmed: &mut Vec<DisposableMachine>, route: &Route, host_key: &str) -> bool {
     // A member that has left the file is not listed, and runs none of the course's scripts.
-    let machine = record.disposable.iter_mut().find(|listed| listed.route == *route);
+    let machine = confirmed.iter_mut().find(|listed| listed.route == *route);
     if let Some(machine) = machine
         && machine.host_key.get_or_insert_with(|| host_key.to_owned()) != host_key
     {
-        record.disposable.clear();
+        confirmed.clear();
     }
-    !record.disposable.is_empty()
+    !confirmed.is_empty()
 }
 
 fn route(cluster: &Cluster, member: &Member) -> Route {
@@ -101,13 +119,13 @@ mod tests {
         Cluster::parse(text, Path::new("/lab"), None).unwrap()
     }
 
-    fn confirmed() -> LabRecord {
-        LabRecord { disposable: unvisited_machines(&cluster(FILE)), course: None }
+    fn confirmed() -> Vec<DisposableMachine> {
+        unvisited_machines(&cluster(FILE))
     }
 
     #[test]
     fn an_edit_that_leads_to_other_machines_needs_a_new_confirmation() {
-        assert!(!is_confirmed(&cluster(FILE), &LabRecord::default()));
+        assert!(!is_confirmed(&cluster(FILE), &[]));
         for (old, new, stays) in [
             ("token = 't'", "token = 'u'", true),
             (", { name = 'b', address = '192.0.2.2' }", "", true),

@@ -220,6 +220,7 @@ mod tui {
     mod planted;
     pub(crate) mod replay;
     pub(crate) mod review;
+    pub(crate) mod split;
     pub(crate) mod student;
     pub(crate) mod terminal;
     pub(crate) mod visits;

@@ -1,10 +1,13 @@
 //! The state of a drill, folded from its events.
 
+pub mod split;
+
 use std::collections::VecDeque;
 
+use self::split::{SplitStage, SplitState};
 use crate::{
     cluster::MemberName,
-    logic::record::drill::{DrillEvent, Pulse},
+    logic::record::drill::{DrillEvent, Pulse, split::SplitEvent},
 };
 
 /// A member's observed state during a drill.
@@ -13,6 +16,10 @@ pub struct Seen {
     pub node: MemberName,
     pub up: bool,
     pub term: u64,
+    /// The commit index at the member's last answer. Older logs have none.
+    pub committed: Option<u64>,
+    /// Whether the member has named a leader in its last answer.
+    pub has_leader: bool,
     /// When the member was stopped, in milliseconds since the run began, and whether it was the
     /// leader.
     pub stopped: Option<(u64, bool)>,
@@ -30,6 +37,8 @@ pub struct DrillState {
     /// Seconds until a timer restarts a stopped member.
     pub back_s: u64,
     pub members: Vec<Seen>,
+    /// Set if the drill splits the network, and so stops no member.
+    pub split: Option<SplitState>,
     /// The leader, the time it took over in milliseconds, its term and its followers.
     pub leads: Option<(MemberName, u64, u64, Vec<MemberName>)>,
     /// Recent pulses, with their timestamps in milliseconds.
@@ -67,6 +76,17 @@ impl DrillState {
         self.members.iter().find(|member| &member.node == node)
     }
 
+    /// The member whose journal tells most: the leader, which has collected the votes, or another
+    /// survivor until there is one. After a split, it is the old leader, whose log is corrected.
+    pub fn witness(&self) -> Option<&MemberName> {
+        if let Some(split) = self.split.as_ref().filter(|split| split.stage > SplitStage::Cut) {
+            return Some(&split.sides.leader);
+        }
+        let running = || self.members.iter().filter(|member| member.stopped.is_none());
+        let is_leader = |member: &&Seen| self.leads.as_ref().is_some_and(|l| l.0 == member.node);
+        running().find(is_leader).or_else(|| running().next()).map(|member| &member.node)
+    }
+
     /// The index of the oldest pulse that is not near the last stop or the end of its stall.
     fn pulse_to_evict(&self) -> usize {
         let Some(center_ms) = self.gap.map(|(.., ms)| ms).or(self.stop_ms) else { return 0 };
@@ -80,6 +100,8 @@ impl DrillState {
                 node: node.clone(),
                 up: true,
                 term: 0,
+                committed: None,
+                has_leader: false,
                 stopped: None,
                 starting: false,
                 back: None,
@@ -97,6 +119,10 @@ impl DrillState {
 
     /// Updates the state with an event that occurred at `ms`.
     pub fn apply(&mut self, ms: u64, event: &DrillEvent) {
+        if let Some(split) = &mut self.split {
+            split.apply(ms, event);
+        }
+
         match event {
             DrillEvent::Began { prefix, back_s, .. } => {
                 *self = Self { prefix: prefix.clone(), back_s: *back_s, ..Self::default() };
@@ -105,13 +131,22 @@ impl DrillState {
                 self.trouble = Some(error.clone());
             }
             DrillEvent::Stopping { node, led } => self.begin_stop(ms, node, *led),
-            DrillEvent::Member { node, up, term, .. } => self.update_member(node, |member| {
+            DrillEvent::Member { node, up, term, leader } => self.update_member(node, |member| {
                 member.up = *up;
                 // A member that is down keeps its last known term.
                 if *up {
                     member.term = *term;
+                    member.has_leader = leader.is_some();
                 }
             }),
+            DrillEvent::Committed { indexes } => {
+                for (node, index) in indexes {
+                    self.update_member(node, |member| member.committed = Some(*index));
+                }
+            }
+            DrillEvent::Split(SplitEvent::Preparing(sides)) => {
+                self.split = Some(SplitState::new(sides.clone()));
+            }
             DrillEvent::Leads { node, term, followers } => {
                 self.leads = Some((node.clone(), ms, *term, followers.clone()));
             }
@@ -137,7 +172,7 @@ impl DrillState {
             DrillEvent::Checked { written, lost, .. } => self.checked = Some((*written, *lost)),
             DrillEvent::Ended => self.ended = true,
             DrillEvent::Stopped { .. } => self.plain = Some(0),
-            DrillEvent::Committed { .. } | DrillEvent::Split(_) | DrillEvent::Unknown => {}
+            DrillEvent::Split(_) | DrillEvent::Unknown => {}
         }
     }
 

@@ -420,7 +420,7 @@ impl MemberTracker {
             }
         }
         if is_watched_by_drill(run) {
-            mark_election(&mut members);
+            mark_election(run, &mut members);
         }
         let term = assign_roles(&mut members, &fresh);
 
@@ -682,17 +682,20 @@ fn was_asked_in_vain(run: &RunView, name: &MemberName) -> bool {
             .is_some_and(|node| node.member.is_none() && matches!(node.link, Link::Up { .. }))
 }
 
-/// A drill cuts no connection. So unless a majority is known to be stopped, the members that have
-/// no leader are electing one.
-fn mark_election(members: &mut [Member]) {
+/// Unless a drill has stopped a majority, the members that have no leader are electing one, except
+/// for those that it has cut off.
+fn mark_election(run: &RunView, members: &mut [Member]) {
     let voters = || members.iter().filter(|member| member.is_voter);
     let is_stopped =
         |member: &&Member| matches!(member.state, MemberState::Down | MemberState::Starting);
     if voters().count() - voters().filter(is_stopped).count() < quorum(voters().count()) {
         return;
     }
+    let split = run.drill.as_ref().and_then(|drill| drill.split.as_ref());
     for member in members.iter_mut().filter(|member| member.state == MemberState::Waiting) {
-        member.state = MemberState::Electing;
+        if !split.is_some_and(|split| split.cuts_off(&member.name)) {
+            member.state = MemberState::Electing;
+        }
     }
 }
 

@@ -120,6 +120,9 @@ pub const STATE: &str = "state";
 // A drill.
 pub const STOP: &str = "stop";
 pub const START: &str = "start";
+pub const SET_TIMER: &str = "set-timer";
+pub const CUT: &str = "cut";
+pub const HEAL: &str = "heal";
 
 // Any step.
 pub const FIREWALL: &str = "firewall";

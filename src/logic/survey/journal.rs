@@ -39,10 +39,22 @@ pub enum Level {
     Error,
 }
 
+/// Which entries are read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Topic {
+    All,
+    /// Raft's votes, its changes of role, and conflicts between logs.
+    Elections,
+}
+
 /// The script prints nothing if the journal still ends at `known_cursor`.
-pub fn script(known_cursor: &str) -> Script {
+pub fn script(known_cursor: &str, topic: Topic) -> Script {
     let script = Script::builder().var("known_cursor", known_cursor).var("lines", MAX_ENTRIES);
     let script = script.var("max_bytes", MAX_LINE_BYTES).include(include_str!("journal.sh"));
+    let script = script.include(match topic {
+        Topic::All => include_str!("journal_all.sh"),
+        Topic::Elections => include_str!("journal_elections.sh"),
+    });
     script.build().with_timeout(Duration::from_secs(10))
 }
 
@@ -61,6 +73,15 @@ impl JournalTail {
         let mut entries: Vec<_> = newest.collect();
         entries.reverse();
         Some(Self { cursor: sanitize::truncated_line(cursor, MAX_TEXT_CHARS), entries })
+    }
+
+    /// Puts back the entries of an earlier read that are too old for this one.
+    pub fn keep_older(&mut self, earlier: Self) {
+        let first = self.entries.first();
+        let older = earlier.entries.into_iter().take_while(|entry| Some(entry) != first);
+        let older: Vec<_> = older.collect();
+        self.entries.splice(..0, older);
+        self.entries.drain(..self.entries.len().saturating_sub(MAX_ENTRIES));
     }
 }
 
@@ -171,6 +192,19 @@ mod tests {
             ("Started etcd.service", Level::Info, "Started etcd.service", ""),
         ] {
             assert_eq!(entry(line), (level, message.to_owned(), fields.to_owned()));
+        }
+    }
+
+    #[test]
+    fn entries_that_a_newer_read_no_longer_reaches_are_kept_once() {
+        let read = |seconds: &[i64]| {
+            let lines = seconds.iter().map(|second| format!("{second}.0 etcd[9]: vote\n"));
+            JournalTail::parse(&format!("cursor s=1\n{}", lines.collect::<String>())).unwrap()
+        };
+        for (newer, want) in [(&[2, 3][..], &[1, 2, 3][..]), (&[], &[1, 2]), (&[4], &[1, 2, 4])] {
+            let mut tail = read(newer);
+            tail.keep_older(read(&[1, 2]));
+            assert_eq!(tail, read(want));
         }
     }
 

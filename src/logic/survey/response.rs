@@ -181,6 +181,9 @@ impl AlarmResponse {
 pub(crate) struct RangeResponse {
     pub(crate) header: Option<Header>,
     kvs: Vec<KeyValue>,
+    /// The number of keys in the range.
+    #[serde(deserialize_with = "integer")]
+    pub(crate) count: u64,
 }
 
 /// Both fields are Base64-encoded.

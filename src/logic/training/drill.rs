@@ -2,6 +2,8 @@
 //!
 //! A timer is set on the node first, and restarts the member if quorate or the connection fails.
 
+pub mod split;
+
 use std::time::Duration;
 
 use openssl::base64::encode_block;
@@ -18,9 +20,11 @@ use crate::{
 
 /// The prefix of all drill keys. Each drill appends its own ID, and deletes only its own keys.
 pub const PREFIX: &str = "quorate/drill/";
-/// The timer restarts the member after this many seconds.
+/// The systemd unit of the timer that restarts a member.
+pub const TIMER: &str = "quorate-drill.timer";
+/// A timer restarts the member, or heals the network, after this many seconds.
 pub const RESTART_AFTER_SECS: u64 = 60;
-/// On machines that may be broken, the timers are renewed this often while the drill lasts.
+/// In a lab, the timers are renewed this often while the drill lasts.
 pub const RENEWAL_INTERVAL: Duration = Duration::from_secs(RESTART_AFTER_SECS / 4);
 /// How many keys are read at once.
 pub const PAGE_SIZE: u64 = 1_000;
@@ -37,9 +41,11 @@ pub fn stop() -> Task {
     Task::new(Step::Drill, task_name::STOP, title, Script::new(probe), change.build())
 }
 
-/// Sets a running timer back to its full time. A timer that has fired or was canceled stays off.
-pub fn renew_timer() -> Script {
-    Script::new("systemctl try-restart quorate-drill.timer\n").with_timeout(RENEWAL_INTERVAL)
+/// Sets a running timer back to its full time. A timer that has fired or was canceled stays off,
+/// and the script fails.
+pub fn renew_timer(unit: &str) -> Script {
+    let script = Script::builder().var("timer", unit).include(include_str!("drill/renew.sh"));
+    script.build().with_timeout(RENEWAL_INTERVAL)
 }
 
 /// Starts etcd and cancels the restart timer.
@@ -60,7 +66,8 @@ pub fn start() -> Task {
 pub enum StopPermission {
     /// A quorum remains.
     Safe,
-    /// No quorum remains, but the machines may be broken: the user has to type the member's name.
+    /// No quorum remains, but this is a lab: its machines have to be disposable, and the user has
+    /// to type the member's name.
     NeedsConfirmation,
     Forbidden,
 }
@@ -71,7 +78,7 @@ pub fn may_stop(total: usize, stopped: usize, machines: MachineKind) -> StopPerm
     let remaining = total.saturating_sub(stopped + 1);
     if remaining >= quorum {
         StopPermission::Safe
-    } else if machines.may_break() && remaining + 1 == quorum {
+    } else if machines.is_lab() && remaining + 1 == quorum {
         StopPermission::NeedsConfirmation
     } else {
         StopPermission::Forbidden
@@ -105,10 +112,19 @@ pub fn page(version: EtcdVersion, prefix: &str, n: u64) -> ApiRequest {
     (format!("{}/kv/range", version.gateway()), body)
 }
 
-/// Deletes all writes with the prefix.
+/// Counts the writes, through a quorum or, if `serializable`, in the member's local copy.
+pub fn count(version: EtcdVersion, prefix: &str, serializable: bool) -> ApiRequest {
+    // `:` follows the digits.
+    let (from, end) = (encode(prefix), encode(&format!("{prefix}:")));
+    let range = format!(r#""key":"{from}","range_end":"{end}""#);
+    let body = format!(r#"{{{range},"count_only":true,"serializable":{serializable}}}"#);
+    (format!("{}/kv/range", version.gateway()), body)
+}
+
+/// Deletes all writes with the prefix, including those of a split's smaller side.
 pub fn delete_all(version: EtcdVersion, prefix: &str) -> ApiRequest {
     let from = encode(prefix);
-    let end = encode(&format!("{prefix}:"));
+    let end = encode(&format!("{prefix}~"));
     let body = format!(r#"{{"key":"{from}","range_end":"{end}"}}"#);
     (format!("{}/kv/deleterange", version.gateway()), body)
 }
@@ -130,12 +146,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_practice_and_disposable_machines_may_lose_their_quorum() {
+    fn only_a_lab_s_machines_may_lose_their_quorum() {
         use MachineKind::{Disposable, Lab, Live, Practice};
         use StopPermission::{Forbidden, NeedsConfirmation, Safe};
         for (total, machines, want) in [
             (5, Live, [Safe, Safe, Forbidden, Forbidden]),
-            (5, Lab, [Safe, Safe, Forbidden, Forbidden]),
+            (5, Lab, [Safe, Safe, NeedsConfirmation, Forbidden]),
             (5, Practice, [Safe, Safe, NeedsConfirmation, Forbidden]),
             (3, Live, [Safe, Forbidden, Forbidden, Forbidden]),
             (3, Disposable, [Safe, NeedsConfirmation, Forbidden, Forbidden]),

@@ -90,6 +90,11 @@ pub fn backups() -> Lesson<'static> {
     parse(include_str!("../../../assets/lessons/backups.md"))
 }
 
+/// The lesson on the drill that splits the network.
+pub fn split() -> Lesson<'static> {
+    parse(include_str!("../../../assets/lessons/split.md"))
+}
+
 /// Why a change to an existing cluster is needed, and what it does.
 pub fn for_change(kind: ChangeKind) -> Vec<Block<'static>> {
     let title = section_title(kind);

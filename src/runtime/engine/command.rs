@@ -106,8 +106,14 @@ pub enum DrillStep {
         /// The name that the user typed to confirm the loss of the quorum.
         typed: Option<String>,
     },
+    /// Begin a drill that cuts this member, the leader, off from the quorum.
+    Split(MemberName),
+    /// The user has confirmed that a lab's own machines are disposable.
+    AllowBreaking,
     /// Start all members again.
     RestartAll,
-    /// Start all members again, check all writes, and end the drill.
+    /// Heal a split network, and look up what became of the writes.
+    Heal,
+    /// Start all members again or heal the network, check all writes, and end the drill.
     End,
 }

@@ -59,8 +59,8 @@ pub enum Job {
     },
     /// Verify a member. Read-only, except for [`VerifyCheck::Write`].
     Verify(VerifyCheck),
-    /// Keep a member that a drill has stopped down for longer.
-    RenewDrillTimer,
+    /// Keep a drill's stop or split for longer, by renewing the timer with this name.
+    RenewDrillTimer(&'static str),
     /// Collect what could explain a failure, on this node or another one. Read-only.
     CollectEvidence {
         /// The output of the node's failed task, if any.
@@ -131,8 +131,11 @@ pub enum JobResult {
     Verified,
     /// The result of [`Job::CollectEvidence`]; `None` if the node did not answer.
     Evidence(Option<Box<Evidence>>),
-    /// The result of [`Job::RenewDrillTimer`], even if it failed: the timer then restarts the member.
-    DrillTimerRenewed,
+    /// The result of [`Job::RenewDrillTimer`], even if it failed.
+    DrillTimerRenewed {
+        /// Otherwise, the timer has fired or will, or the node has rebooted.
+        is_set: bool,
+    },
     Written,
     ReadBack,
     /// The job failed, and has emitted the reason as an event.

@@ -317,8 +317,9 @@ impl StatusReader {
         &self,
         name: &MemberName,
         cursor: &str,
+        topic: journal::Topic,
     ) -> Result<Option<JournalTail>, ReadError> {
-        self.read(name, &journal::script(cursor)).map(|output| JournalTail::parse(&output))
+        self.read(name, &journal::script(cursor, topic)).map(|output| JournalTail::parse(&output))
     }
 
     /// Runs a read-only script on a member's node, and returns its output.

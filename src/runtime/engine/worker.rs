@@ -192,10 +192,11 @@ impl Worker {
             Job::FindCopy { to, missing } => self.find_copy(to, missing),
             Job::Fetch { to, debs } => self.fetch(to, &debs),
             Job::Verify(check) => self.verify(&check),
-            Job::RenewDrillTimer => {
+            Job::RenewDrillTimer(unit) => {
                 // The next job notices a lost connection.
-                let _ = self.run(&[&drill::renew_timer()], &mut |_, _, _| {});
-                Ok(JobResult::DrillTimerRenewed)
+                let answers = self.run(&[&drill::renew_timer(unit)], &mut |_, _, _| {});
+                let is_set = matches!(answers.as_deref(), Ok([answer]) if answer.status == 0);
+                Ok(JobResult::DrillTimerRenewed { is_set })
             }
             Job::CollectEvidence { errors } => Ok(self.collect_evidence(&errors)),
         };

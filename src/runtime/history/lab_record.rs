@@ -20,7 +20,11 @@ use crate::{
 pub struct LabRecord {
     /// The last `--course`.
     pub course: Option<CourseChoice>,
+    /// The machines that a course may break, if the cluster file says so too.
     pub disposable: Vec<DisposableMachine>,
+    /// The machines that a drill may break. That destroys no data, so a course asks again.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub disposable_for_drills: Vec<DisposableMachine>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

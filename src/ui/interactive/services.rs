@@ -11,6 +11,7 @@ use crate::{
         Result, applications, artifacts,
         certificates::{self, from_nodes, root_user},
         cluster_file::LoadedCluster,
+        disposable,
         edits::PendingEdits,
         exercises::{Attempt, PracticeMachines},
         folder_watch::{self, FolderWatch},
@@ -249,9 +250,9 @@ impl RunServices {
                 result: describe_saved(self.save_artifact(&artifact)),
                 artifact,
             },
-            ClusterJob::ReadJournal { node, cursor } => {
-                let tail = self.status.read_journal(&node, &cursor).map_err(JobError::new);
-                ClusterResult::JournalRead { node, tail }
+            ClusterJob::ReadJournal { node, cursor, topic } => {
+                let tail = self.status.read_journal(&node, &cursor, topic).map_err(JobError::new);
+                ClusterResult::JournalRead { node, topic, tail }
             }
             ClusterJob::CheckRepair => ClusterResult::RepairChecked(
                 self.check_repair().unwrap_or_else(RepairOptions::failed),
@@ -312,6 +313,12 @@ impl RunServices {
                 LabResult::ReportWritten(
                     text.map(|text| saved_report(path, &text)).map_err(JobError::new),
                 )
+            }
+            LabJob::RecallDisposable => disposable::is_confirmed_for_drills(&self.loaded)
+                .then_some(LabResult::Disposable)?,
+            LabJob::RememberDisposable => {
+                let error = disposable::confirm_for_drills(&self.loaded).err()?;
+                LabResult::DisposableNotRemembered(JobError::new(error))
             }
             LabJob::Report => LabResult::ReportWritten(self.save_report().map_err(JobError::new)),
         })

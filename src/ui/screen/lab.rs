@@ -2,12 +2,14 @@
 
 pub(crate) mod additions;
 pub mod dialogs;
+pub mod disposable;
 pub mod exercise;
 pub mod jobs;
 pub mod menu;
 pub mod other_ca;
 pub mod pages;
 pub mod predictions;
+mod raft_table;
 pub mod repair_shell;
 pub(crate) mod report;
 pub(crate) mod required_work;

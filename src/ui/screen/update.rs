@@ -314,7 +314,7 @@ fn on_engine_exited(model: &mut Model) -> Vec<Effect> {
         model.pages.lab.by_hand.return_to = PageId::Cluster;
         return Vec::new();
     }
-    if matches!(model.page, PageId::Cluster | PageId::Drill) || model.run.ended.is_some() {
+    if model.page == PageId::Cluster || model.page.is_drill() || model.run.ended.is_some() {
         return Vec::new();
     }
     model.dialogs.clear();

@@ -184,7 +184,7 @@ fn draw_body(
     } else {
         let body = headline::draw(model, theme, parts.body, buf);
         page!(model, draw(theme, &Parts { body, ..*parts }, buf));
-        if model.page == PageId::Drill {
+        if model.page.is_drill() {
             drill::view::draw_background(model, &model.live, theme, body, buf);
         }
     }

@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// The timeout factor for an election, a start or a timer on a busy computer.
-const STEP_TIMEOUT_FACTOR: u32 = 12;
+pub(super) const STEP_TIMEOUT_FACTOR: u32 = 12;
 const ACTIVE: &str = "systemctl is-active etcd || :\n";
 const TIMER: &str = "systemctl is-active quorate-drill.timer || :\n";
 const TIMER_SET_AT: &str = "systemctl show -p ActiveEnterTimestampMonotonic quorate-drill.timer\n";
@@ -36,7 +36,7 @@ fn leave_without_loss(session: &mut Session) {
 }
 
 /// Opens the result page of a running cluster, with its logs in `state`.
-fn open_cluster(lab: &Lab, state: &Path) -> Session {
+pub(super) fn open_cluster(lab: &Lab, state: &Path) -> Session {
     let program = &program();
     let words = ["up", &lab.file()];
     let state = state.display().to_string();
@@ -57,7 +57,7 @@ fn first_stop(session: &mut Session) {
 }
 
 /// Returns the drill events of the only run log in `state`.
-fn drill_events(state: &Path) -> Vec<(u64, DrillEvent)> {
+pub(super) fn drill_events(state: &Path) -> Vec<(u64, DrillEvent)> {
     let drilled =
         parse_log(&read_run_log(state)).into_iter().filter_map(|stamped| match stamped.event {
             Event::Drill { what } => Some((stamped.ms, what)),
@@ -68,7 +68,7 @@ fn drill_events(state: &Path) -> Vec<(u64, DrillEvent)> {
 
 /// Asserts that no acknowledged write was lost, and returns their number.
 #[track_caller]
-fn assert_no_write_lost(happened: &[(u64, DrillEvent)]) -> u64 {
+pub(super) fn assert_no_write_lost(happened: &[(u64, DrillEvent)]) -> u64 {
     let checked = happened.iter().find_map(|(_, what)| match what {
         DrillEvent::Checked { written, lost, cleaned, .. } => Some((*written, *lost, *cleaned)),
         _ => None,
@@ -212,7 +212,7 @@ pub(crate) fn a_third_stop_needs_confirmation_and_then_writes_fail(lab: &Lab) {
         let output = shows.split_once("Local reads still work: ").map(|(_, output)| output);
         output.and_then(|s| s.split(' ').next()?.parse::<u32>().ok()).is_some_and(|n| n >= 10)
     });
-    session.wait_longer("no majority, so no leader", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("no majority", STEP_TIMEOUT_FACTOR);
     session.choose(LEFT, "Enter restart");
     session.press("\r");
     // All members are back, with or without a prompt.

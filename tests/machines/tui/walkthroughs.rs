@@ -64,7 +64,7 @@ fn lose_the_quorum(reader: &mut Reader, pause: Duration) {
     let screen = reader.session.text();
     let name = NODES.iter().find(|node| screen.contains(&format!("To confirm, type {node}")));
     reader.session.press(&format!("{}\r", name.expect("a name")));
-    reader.session.wait_for("no majority, so no leader");
+    reader.session.wait_for("no majority");
     read(reader, 3);
 }
 

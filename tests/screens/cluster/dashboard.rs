@@ -8,6 +8,7 @@ mod menu;
 mod scene;
 
 use crossterm::event::KeyCode;
+use quorate::logic::survey::journal::Topic;
 use quorate::{
     cluster::MemberId,
     logic::{
@@ -338,7 +339,7 @@ fn after_the_loss_of_all_data_backups_shows_the_outage_and_selects_the_newest_re
 fn a_members_log_is_the_journal_of_its_etcd_and_follows_it() {
     let read = |effects: Vec<Effect>| {
         effects.into_iter().find_map(|effect| match effect {
-            Effect::Job(Job::Cluster(ClusterJob::ReadJournal { node, cursor })) => {
+            Effect::Job(Job::Cluster(ClusterJob::ReadJournal { node, cursor, .. })) => {
                 Some(format!("{node} {cursor}"))
             }
             _ => None,
@@ -357,10 +358,15 @@ fn a_members_log_is_the_journal_of_its_etcd_and_follows_it() {
     let outage = Err(quorate::ui::screen::JobError::new("timed out"));
     scene.finish(JobResult::Cluster(ClusterResult::JournalRead {
         node: node.clone(),
+        topic: Topic::All,
         tail: outage,
     }));
     assert_shows(&scene.model, &["keeps trying", "apply request"], &[]);
-    scene.finish(JobResult::Cluster(ClusterResult::JournalRead { node, tail: Ok(None) }));
+    scene.finish(JobResult::Cluster(ClusterResult::JournalRead {
+        node,
+        topic: Topic::All,
+        tail: Ok(None),
+    }));
     assert_shows(
         &scene.model,
         &["icc-etcd-3 · etcd's journal", "! apply request took too long"],

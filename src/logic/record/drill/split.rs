@@ -23,7 +23,8 @@ pub enum SplitEvent {
     Clients { majority: Replies, minority: Replies },
     /// The nodes are removing the cut.
     Healing {
-        /// Whether a node had already removed it, because its timer fired or it rebooted.
+        /// Whether a node has ended the split, and not the user: its cut has failed, its timer has
+        /// fired, or it has rebooted or cannot be reached.
         by_node: bool,
     },
     /// All nodes have removed the cut.

@@ -1,47 +1,56 @@
-//! Coordinates a failure drill: stops and restarts members while test clients read and write.
+//! Coordinates a failure drill: stops and restarts members, or splits the network, while test
+//! clients read and write.
+
+mod split;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::{Duration, Instant},
 };
 
+use self::split::Split;
 use super::Coordinator;
 use crate::{
     cluster::{MemberName, releases},
     logic::{
-        record::{Event, Intent, RunOutcome, TaskOutcome, drill::DrillEvent},
-        script::Step,
+        record::{
+            Event, Intent, RunOutcome, TaskOutcome,
+            drill::{DrillEvent, split::SplitEvent},
+        },
+        script::{Step, Task},
         training::drill::{self, StopPermission, may_stop},
         verification,
     },
     runtime::engine::{
         command::DrillStep,
         config::RunConfig,
-        drill::Clients,
+        drill::{Clients, Experiment},
         job::{Job, JobResult},
     },
 };
 
-/// The clients run for this many pulses (100 ms each) before the first member is stopped.
+/// The clients run for this many pulses (100 ms each) before the first stop, or the split.
 const WARMUP_PULSES: u64 = 10;
 /// How long a restarted member may take to catch up.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_mins(1);
-/// How often to retry starting a member after a failure or a lost connection.
+/// How often to retry starting a member, or healing a node, after a failure or a lost connection.
 const MAX_RETRIES: u32 = 10;
 
 /// The state of a running drill.
 pub(super) struct Drill {
     clients: Clients,
+    /// A drill that splits the network stops no member.
+    split: Option<Split>,
     /// The member to stop once the clients have warmed up.
     pending_stop: Option<MemberName>,
     pulses: u64,
     in_flight: BTreeMap<MemberName, InFlight>,
     stopped: BTreeSet<MemberName>,
-    /// When the timers of the stopped members were last renewed.
+    /// When the nodes' timers were last renewed.
     renewed_at: Instant,
     /// Members to restart as soon as their stop completes.
     pending_restart: BTreeSet<MemberName>,
-    /// Restarted members that have not caught up yet.
+    /// Restarted or reconnected members that have not caught up yet.
     lagging: BTreeSet<MemberName>,
     /// The member restarted last. The writes are read back through it.
     last_restarted: MemberName,
@@ -71,6 +80,7 @@ impl Drill {
 
     fn can_stop(&self, node: &MemberName) -> bool {
         self.end_deadline.is_none()
+            && self.split.is_none()
             && !self.stopped.contains(node)
             && !self.in_flight.contains_key(node)
     }
@@ -85,6 +95,15 @@ impl Coordinator {
                     self.emit_drill_event(DrillEvent::Refused { reason });
                 }
             }
+            DrillStep::Split(leader) => {
+                if let Err(reason) = self.begin_split(&leader) {
+                    self.emit_drill_event(DrillEvent::Refused { reason });
+                }
+            }
+            DrillStep::AllowBreaking => {
+                self.config.policy.allows_breaking_drill = self.config.policy.machines.is_lab();
+            }
+            DrillStep::Heal => self.heal(false),
             DrillStep::RestartAll => self.restart_stopped(),
             DrillStep::End => self.end_drill(),
         }
@@ -97,7 +116,9 @@ impl Coordinator {
     fn stop_member(&mut self, node: &MemberName, typed: Option<&str>) -> Result<(), String> {
         self.check_may_stop(node, typed)?;
         if self.drill.is_none() {
-            self.begin_drill(node)?;
+            self.begin_drill(&Experiment::Stop(node.clone()), |_, _| {
+                vec![drill::stop(), drill::start()]
+            })?;
         }
 
         let is_warmed_up = self.drill.as_ref().is_some_and(|drill| drill.pulses >= WARMUP_PULSES);
@@ -109,8 +130,7 @@ impl Coordinator {
         Ok(())
     }
 
-    /// The error tells the user why the member must keep running.
-    fn check_may_stop(&self, node: &MemberName, typed: Option<&str>) -> Result<(), String> {
+    fn check_may_drill(&self) -> Result<(), String> {
         let RunConfig { intent, policy, .. } = self.config;
         let allows_drill =
             intent == Intent::Up || (intent == Intent::Check && policy.allows_drill_after_check);
@@ -119,7 +139,13 @@ impl Coordinator {
         if !allows_drill || !is_healthy {
             return Err("A drill needs a healthy cluster.".to_owned());
         }
+        Ok(())
+    }
 
+    /// The error tells the user why the member must keep running.
+    fn check_may_stop(&self, node: &MemberName, typed: Option<&str>) -> Result<(), String> {
+        self.check_may_drill()?;
+        let policy = self.config.policy;
         let can_stop = self.drill.as_ref().is_none_or(|drill| drill.can_stop(node));
         if !can_stop || self.config.cluster.member(node).is_none() {
             return Err(format!("{node} is not running."));
@@ -129,6 +155,9 @@ impl Coordinator {
         let down = self.drill.as_ref().map_or(0, Drill::down_count);
         match may_stop(total, down, policy.machines) {
             StopPermission::Safe => Ok(()),
+            StopPermission::NeedsConfirmation if !policy.allows_breaking_drill => {
+                Err("Only disposable machines may lose their quorum.".to_owned())
+            }
             StopPermission::NeedsConfirmation if typed == Some(node.as_str()) => Ok(()),
             StopPermission::NeedsConfirmation => {
                 Err(format!("This would leave no quorum. Type {node} to stop it anyway."))
@@ -139,7 +168,12 @@ impl Coordinator {
         }
     }
 
-    fn begin_drill(&mut self, node: &MemberName) -> Result<(), String> {
+    /// Starts the clients. `tasks` returns what the drill can run on a node.
+    fn begin_drill(
+        &mut self,
+        experiment: &Experiment,
+        tasks: impl Fn(&Self, &MemberName) -> Vec<Task>,
+    ) -> Result<(), String> {
         verification::may_drill(&self.state).map_err(|error| error.to_string())?;
         let member = self.state.nodes.iter().find_map(|node| node.member.as_ref());
         let version = member.map_or(releases::ASSUMED, |member| member.version);
@@ -148,14 +182,16 @@ impl Coordinator {
         };
 
         for member in self.config.cluster.members.clone() {
-            let tasks = vec![drill::stop().plan(), drill::start().plan()];
+            let tasks = tasks(self, &member.name).iter().map(Task::plan).collect();
             self.emit(Event::planned(member.name, Step::Drill, tasks));
         }
 
-        let clients = Clients::start(&self.config, version, node, connector, inbox)
+        let (clients, began) = Clients::start(&self.config, version, experiment, connector, inbox)
             .map_err(|error| format!("Cannot start the clients: {error}."))?;
+        self.emit_drill_event(began);
         self.drill = Some(Drill {
             clients,
+            split: None,
             pending_stop: None,
             pulses: 0,
             in_flight: BTreeMap::new(),
@@ -163,7 +199,7 @@ impl Coordinator {
             renewed_at: Instant::now(),
             pending_restart: BTreeSet::new(),
             lagging: BTreeSet::new(),
-            last_restarted: node.clone(),
+            last_restarted: experiment.subject().clone(),
             end_deadline: None,
             verifying: false,
         });
@@ -202,42 +238,55 @@ impl Coordinator {
             self.emit_drill_event(DrillEvent::Starting { node: node.clone() });
             self.send_drill(node, Job::Apply(Box::new(drill::start())));
         } else {
-            self.send_drill(
-                node,
-                Job::Survey {
-                    delay: Duration::from_secs(2),
-                    unreachable: Vec::new(),
-                    hash_revision: None,
-                },
-            );
+            self.send_drill(node, reconnect());
         }
     }
 
-    /// A student may take any time to read a result. On other machines, a member that is down is a
+    /// Asks for the healing of a split. `by_node` tells that a node cannot keep it up.
+    fn heal(&mut self, by_node: bool) {
+        if let Some(split) = self.split_mut() {
+            split.heal(by_node);
+        }
+        self.advance_drill();
+    }
+
+    /// A student may take any time to read a result. Outside a lab, a member that is down is a
     /// risk, so its timer runs out.
     fn renew_timers(&mut self) {
         let Some(drill) = &mut self.drill else { return };
-        if !self.config.policy.machines.may_break()
+        if !self.config.policy.machines.is_lab()
             || drill.renewed_at.elapsed() < drill::RENEWAL_INTERVAL
         {
             return;
         }
         drill.renewed_at = Instant::now();
-        for node in drill.idle_stopped() {
-            self.send_drill(&node, Job::RenewDrillTimer);
+        let (nodes, timer) = match &drill.split {
+            Some(split) => (split.nodes_to_renew(), drill::split::TIMER),
+            None => (drill.idle_stopped(), drill::TIMER),
+        };
+        for node in nodes {
+            self.send_drill(&node, Job::RenewDrillTimer(timer));
         }
     }
 
     fn send_drill(&self, node: &MemberName, job: Job) {
         if let Some((worker, _)) = self.workers.get(node) {
-            // Sending fails only if the worker died. The node's timer still restarts etcd.
+            // Sending fails only if the worker died. The node's timer still undoes the fault.
             let _ = worker.send(job);
         }
     }
 
     /// Handles a job's result. Returns `false` if the job was not part of the drill.
     pub(super) fn handle_drill_result(&mut self, node: &MemberName, result: &JobResult) -> bool {
-        if matches!(result, JobResult::DrillTimerRenewed) {
+        if let JobResult::DrillTimerRenewed { is_set } = result {
+            // Half a split would show nothing true. A stopped member's return is seen by the monitor.
+            if !is_set {
+                self.heal(true);
+            }
+            return true;
+        }
+        if self.handle_split_result(node, result) {
+            self.advance_drill();
             return true;
         }
         let Some(job) = self.drill.as_ref().and_then(|drill| drill.in_flight.get(node).copied())
@@ -350,25 +399,33 @@ impl Coordinator {
             DrillEvent::CaughtUp { node, .. } => drop(drill.lagging.remove(node)),
             DrillEvent::Checked { .. } => return self.finish_drill(),
             DrillEvent::Failed { .. } if drill.verifying => return self.finish_drill(),
+            DrillEvent::Split(SplitEvent::Examined(_)) | DrillEvent::Failed { .. } => {
+                if let Some(split) = &mut drill.split {
+                    split.end_examination();
+                }
+            }
             _ => {}
         }
 
         self.advance_drill();
     }
 
-    /// Begins ending the drill by restarting all stopped members.
+    /// Begins ending the drill by restarting all stopped members, or healing the network.
     pub(super) fn end_drill(&mut self) {
         let Some(drill) = &mut self.drill else { return };
         drill.pending_stop = None;
         drill.end_deadline.get_or_insert(Instant::now() + CATCH_UP_TIMEOUT);
         self.restart_stopped();
-        self.advance_drill();
+        self.heal(false);
     }
 
     fn advance_drill(&mut self) {
+        self.advance_split();
         let Some(drill) = &mut self.drill else { return };
         let Some(deadline) = drill.end_deadline else { return };
-        let all_back = drill.in_flight.is_empty() && drill.stopped.is_empty();
+        let all_back = drill.in_flight.is_empty()
+            && drill.stopped.is_empty()
+            && drill.split.as_ref().is_none_or(Split::is_over);
         let caught_up = drill.lagging.is_empty() || Instant::now() > deadline;
 
         if drill.verifying && Instant::now() > deadline + CATCH_UP_TIMEOUT {
@@ -394,6 +451,11 @@ impl Coordinator {
     }
 }
 
+/// A job that logs in again, after a pause.
+fn reconnect() -> Job {
+    Job::Survey { delay: Duration::from_secs(2), unreachable: Vec::new(), hash_revision: None }
+}
+
 #[cfg(test)]
 mod tests {
     use std::sync::{Arc, mpsc};
@@ -403,12 +465,14 @@ mod tests {
         cluster::Member,
         logic::{
             findings::{Key, found, values},
+            machine_kind::MachineKind,
             record::{Event, Record, drill::Pulse},
         },
         runtime::{
             engine::{
                 connector::{ConnectFailure, Connection, Connector},
                 message::Message,
+                policy::Policy,
                 tests::fake_host,
             },
             ssh::Cancel,
@@ -466,6 +530,47 @@ mod tests {
         coordinator.handle_drill_result(&nodes[1], &result);
         assert_eq!(starting(), nodes[1..]);
         coordinator.finish_drill();
+    }
+
+    #[test]
+    fn promise_12_only_disposable_machines_are_split_or_lose_their_quorum() {
+        use MachineKind::{Disposable, Lab, Live, Practice};
+        let names =
+            ["icc-etcd-1", "icc-etcd-2", "icc-etcd-3"].map(|n| n.parse::<MemberName>().unwrap());
+        let stops =
+            names.clone().map(|node| DrillStep::Stop { typed: Some(node.to_string()), node });
+        let split = [DrillStep::Split(names[0].clone())];
+
+        for (machines, is_confirmed, is_allowed) in [
+            (Live, false, false),
+            (Live, true, false),
+            (Lab, false, false),
+            (Lab, true, true),
+            (Disposable, false, true),
+            (Practice, false, true),
+        ] {
+            for steps in [&stops[..], &split] {
+                let (mut coordinator, emitted, _reported) = with_running_cluster();
+                coordinator.config.policy = Policy::new(machines);
+                if is_confirmed {
+                    coordinator.drill(DrillStep::AllowBreaking);
+                }
+                for step in steps {
+                    coordinator.drill(step.clone());
+                    coordinator.drill.iter_mut().for_each(|drill| drill.pulses = WARMUP_PULSES);
+                }
+
+                let is_refusal = |record: Record| {
+                    matches!(record.event, Event::Drill { what: DrillEvent::Refused { .. } })
+                };
+                assert_eq!(
+                    !emitted.try_iter().any(is_refusal),
+                    is_allowed,
+                    "{machines:?} {steps:?}"
+                );
+                coordinator.finish_drill();
+            }
+        }
     }
 
     #[test]

@@ -9,6 +9,7 @@ use std::{
     time::Duration,
 };
 
+use super::{Experiment, leader_monitor::Monitor, sides::Board};
 use crate::{
     cluster::{EtcdVersion, Member, MemberName},
     logic::{
@@ -31,13 +32,16 @@ use crate::{
 
 pub(super) const REQUEST_INTERVAL: Duration = Duration::from_millis(100);
 /// Short, because a request forwarded to a stopped leader never gets a response.
-const REQUEST_TIMEOUT: Duration = Duration::from_millis(400);
+pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_millis(400);
 
 /// State shared by the client threads.
 pub(super) struct ClientContext {
     pub(super) config: RunConfig,
     pub(super) version: EtcdVersion,
     pub(super) prefix: String,
+    pub(super) experiment: Experiment,
+    pub(super) monitor: Mutex<Monitor>,
+    pub(super) board: Board,
     pub(super) connector: Arc<dyn Connector>,
     pub(super) reports: SyncSender<Message>,
     pub(super) cancel: Cancel,
@@ -57,6 +61,7 @@ impl ClientContext {
         config: RunConfig,
         version: EtcdVersion,
         prefix: String,
+        experiment: Experiment,
         connector: Arc<dyn Connector>,
         reports: SyncSender<Message>,
     ) -> Self {
@@ -64,6 +69,9 @@ impl ClientContext {
             config,
             version,
             prefix,
+            experiment,
+            monitor: Mutex::default(),
+            board: Board::default(),
             connector,
             reports,
             cancel: Cancel::default(),
@@ -122,6 +130,7 @@ impl ClientContext {
     }
 
     pub(super) fn emit_pulses(&self) {
+        let mut last_replies = None;
         while !self.cancel.sleep(REQUEST_INTERVAL) {
             if self.writes_due.load(SeqCst) == 0 {
                 continue;
@@ -134,7 +143,25 @@ impl ClientContext {
                 plain: self.serializable_reads.swap(0, SeqCst),
                 wrong: self.mismatched_reads.swap(0, SeqCst),
             }));
+
+            let replies = self.board.replies();
+            if matches!(self.experiment, Experiment::Split(_))
+                && last_replies.replace(replies.clone()).as_ref() != Some(&replies)
+            {
+                self.emit(replies.into());
+            }
         }
+    }
+
+    /// The members that a client on `member`'s node can reach throughout the drill.
+    pub(super) fn side_of(&self, member: &Member) -> Vec<&Member> {
+        let is_on_side = |other: &&Member| match &self.experiment {
+            Experiment::Stop(_) => true,
+            Experiment::Split(sides) => {
+                sides.minority.contains(&other.name) == sides.minority.contains(&member.name)
+            }
+        };
+        self.config.cluster.members.iter().filter(is_on_side).collect()
     }
 
     /// All members in failover order, starting with `member`.

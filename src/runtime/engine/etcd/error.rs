@@ -88,6 +88,11 @@ impl RequestError {
         ) && !self.has_broken_tls()
     }
 
+    /// Whether the client or etcd has given up waiting. etcd words that in several ways.
+    pub(crate) fn is_timeout(&self) -> bool {
+        *self == Self::TimedOut || self.mentions("timed out") || self.mentions("deadline exceeded")
+    }
+
     /// Whether etcd's role-based access control denied the request.
     pub(crate) fn is_permission_denied(&self) -> bool {
         self.detail().is_some_and(response::is_denial)

@@ -395,7 +395,9 @@ impl RunProgress {
                 progress.tasks.todo.retain(|task| !completed.contains(&task.id));
                 self.refuse_unreviewed_tasks(node)
             }
-            JobResult::Locked | JobResult::Unlocked | JobResult::DrillTimerRenewed => Vec::new(),
+            JobResult::Locked | JobResult::Unlocked | JobResult::DrillTimerRenewed { .. } => {
+                Vec::new()
+            }
             JobResult::LockConflict(finding) => self.record_lock_conflict(node, *finding),
             JobResult::ManualStepChecked(open) => {
                 progress.record_check(node, open.as_ref(), &self.polling)

@@ -15,7 +15,10 @@ pub(super) struct Interruptions(BTreeMap<String, u32>);
 /// jobs that are not repeated.
 pub(super) fn describe(job: &Job) -> Option<String> {
     Some(match job {
-        Job::Survey { .. } | Job::Unlock | Job::CollectEvidence { .. } | Job::RenewDrillTimer => {
+        Job::Survey { .. }
+        | Job::Unlock
+        | Job::CollectEvidence { .. }
+        | Job::RenewDrillTimer(_) => {
             return None;
         }
         Job::Lock => "locking the node".to_owned(),

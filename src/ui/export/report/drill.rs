@@ -1,4 +1,4 @@
-//! The report's drill sections: which members were stopped, how long writes failed, and whether any
+//! The report's drill sections: which members were stopped or cut off, how long writes failed, and whether any
 //! write was lost.
 
 use std::fmt::Write;
@@ -14,6 +14,7 @@ use crate::{
         record::{Event, Record, drill::DrillEvent},
         run_view::drill::DrillState,
     },
+    ui::screen::lab::pages::split::story,
 };
 
 /// Renders one section for each drill.
@@ -67,6 +68,15 @@ impl DrillRecord {
         let mut out = String::new();
         if !self.stopped.is_empty() {
             let _ = writeln!(out, "Stopped: {}.", escape_markdown(&list(&self.stopped)));
+        }
+        if let Some(split) = self.state.split.as_ref().filter(|split| split.cut_ms().is_some()) {
+            let sides = [&split.sides.majority, &split.sides.minority];
+            let [majority, minority] = sides.map(|side| escape_markdown(&list(side)));
+            let _ = writeln!(out, "Split: {minority} from {majority}.\n");
+            for (ms, clause) in story::clauses(split) {
+                let _ = writeln!(out, "- {}: {}", seconds(ms), escape_markdown(&clause));
+            }
+            out.push('\n');
         }
         if let Some(ms) = self.longest_gap {
             let _ = writeln!(out, "The longest pause in writes took {}.", seconds(ms));

@@ -20,7 +20,10 @@ use crate::{
         connect::{Client, ClientKey, Connection, client_status::ClientStatus, outcome::Outcome},
         machine_list::Machine,
         record::Event,
-        survey::{firewall_survey::FirewallSurvey, journal::JournalTail},
+        survey::{
+            firewall_survey::FirewallSurvey,
+            journal::{JournalTail, Topic},
+        },
     },
     runtime::engine::RunCommand,
     ui::screen::frame::{Context, JobError},
@@ -33,7 +36,7 @@ pub enum ClusterJob {
     Refresh,
     /// Read etcd's journal on a node, unless it still ends at `cursor`; responds with
     /// [`ClusterResult::JournalRead`].
-    ReadJournal { node: MemberName, cursor: String },
+    ReadJournal { node: MemberName, cursor: String, topic: Topic },
     /// Check the cluster in the background; responds with [`ClusterResult::RepairChecked`].
     CheckRepair,
     /// Work with backups. Reports [`ClusterProgress::Transfer`], and responds with
@@ -77,6 +80,7 @@ pub enum ClusterResult {
     /// The tail is `None` if nothing is new.
     JournalRead {
         node: MemberName,
+        topic: Topic,
         tail: Result<Option<JournalTail>, JobError>,
     },
     RepairChecked(RepairOptions),
@@ -135,7 +139,9 @@ pub(crate) fn on_done(
     result: ClusterResult,
 ) -> Vec<Effect> {
     match result {
-        ClusterResult::JournalRead { node, tail } => journal::on_read(cx, live, &node, tail),
+        ClusterResult::JournalRead { node, topic, tail } => {
+            journal::on_read(cx, live, &node, topic, tail)
+        }
         ClusterResult::RepairChecked(repair_options) => {
             let is_new_offer = repair_options.can_repair && !cx.run.is_repair_offered;
             pages.dashboard.on_repair_checked(cx, live, repair_options);

@@ -151,7 +151,7 @@ pub(crate) fn on_status(
     mut status: Status,
 ) -> (Option<Poll>, Option<Effect>) {
     live.poll_pending = false;
-    let shows_drill = polls::is_drilling(cx) && cx.page == PageId::Drill;
+    let shows_drill = polls::is_drilling(cx) && cx.page.is_drill();
     if shows_drill || cx.is_set_aside() {
         return (None, None);
     }

@@ -24,6 +24,8 @@ pub enum PageId {
     Commands,
     /// A failover drill, which stops members on purpose.
     Drill,
+    /// The drill that splits the network.
+    Split,
     /// The exercises on practice machines: what is done, and what comes next.
     Exercises,
     /// The menu of operations on a running cluster.
@@ -45,6 +47,10 @@ pub enum PageId {
 }
 
 impl PageId {
+    pub(crate) fn is_drill(self) -> bool {
+        matches!(self, Self::Drill | Self::Split)
+    }
+
     /// Whether Esc leads from this page toward the Cluster page. Such a page can be open while the
     /// cluster is checked.
     pub(crate) fn is_below_cluster(self) -> bool {

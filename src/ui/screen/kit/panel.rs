@@ -25,6 +25,7 @@ pub(crate) enum Emphasis {
     Normal,
     /// Has the focus, or work in progress.
     Active,
+    Good,
     Warning,
     Failed,
 }
@@ -147,6 +148,7 @@ impl Panel {
             Emphasis::Waiting => (theme.dim, theme.dim),
             Emphasis::Normal => (theme.dim, theme.strong),
             Emphasis::Active => (theme.busy, theme.accent),
+            Emphasis::Good => (theme.good, theme.good.patch(theme.strong)),
             Emphasis::Warning => (theme.warn, theme.warn.patch(theme.strong)),
             Emphasis::Failed => (theme.bad, theme.bad),
         }

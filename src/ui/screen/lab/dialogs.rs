@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use super::{
     Effect, LabJob, LabState,
+    disposable::{self, Breakage},
     exercise::exam::ExamChoice,
     menu,
     pages::{Pages, drill},
@@ -41,6 +42,8 @@ pub enum LabDialog {
     SkipWork(HandOver),
     /// Confirms using the certificates that the user has copied by hand.
     OtherCa(Box<Offer>),
+    /// Asks whether a lab's own machines are disposable, before a drill does this to them.
+    MayBreak(Breakage),
     /// Confirms stopping a member that the quorum needs.
     LoseQuorum(MemberName),
     /// Asks which fault to inject.
@@ -77,6 +80,7 @@ impl LabDialog {
             Self::Predict(question) => predict(question),
             Self::SkipWork(work) => skip_work(cx, work),
             Self::OtherCa(offer) => other_ca(offer),
+            Self::MayBreak(breakage) => disposable::dialog(cx, breakage),
             Self::LoseQuorum(node) => lose_quorum(node.as_str()),
             Self::InjectFault(choices) => inject_fault(choices),
             Self::Exam { nodes, choices } => exam(lab, nodes, choices),
@@ -97,7 +101,9 @@ impl LabDialog {
     /// A sentence for the user, if the question's premise has changed since it was asked.
     pub(crate) fn why_outdated(&self, cx: &Context) -> Option<&'static str> {
         match self {
-            Self::LoseQuorum(node) if !drill::would_lose_quorum(cx, node) => {
+            Self::LoseQuorum(node) | Self::MayBreak(Breakage::LoseQuorum(node))
+                if !drill::would_lose_quorum(cx, node) =>
+            {
                 Some("A member is back, so that stop would no longer cost the quorum.")
             }
             Self::Predict(asked) if predictions::open_about(cx, asked.step) != Some(asked) => {
@@ -129,6 +135,9 @@ impl LabDialog {
             (Self::SkipWork(work), Answer::Chosen(_)) => hand_over::start(cx, work),
             (Self::OtherCa(offer), Answer::Chosen(_)) => {
                 vec![Effect::Job(LabJob::AdoptCertificates(offer))]
+            }
+            (Self::MayBreak(breakage), Answer::Chosen(_)) => {
+                disposable::on_confirmed(cx, lab, breakage)
             }
             (Self::LoseQuorum(node), Answer::Chosen(_)) => {
                 let typed = Some(node.to_string());

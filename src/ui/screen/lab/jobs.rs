@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use super::{
-    Effect, LabState,
+    Effect, LabState, disposable,
     exercise::{self, ExerciseJob, ExerciseReport},
     other_ca,
     pages::Pages,
@@ -27,6 +27,10 @@ pub enum LabJob {
     Exercise(Box<ExerciseJob>),
     /// Run a read-only script that answers a prediction; responds with [`LabResult::Observed`].
     Observe { node: MemberName, script: Box<Script> },
+    /// Look up whether a drill may break these machines; responds with [`LabResult::Disposable`] if so.
+    RecallDisposable,
+    /// Save that it may; responds only with [`LabResult::DisposableNotRemembered`].
+    RememberDisposable,
     /// Write a report of this run; responds with [`LabResult::ReportWritten`].
     Report,
     /// Put the name into a saved report; responds with [`LabResult::ReportWritten`].
@@ -41,6 +45,8 @@ pub enum LabResult {
     Exercise(ExerciseReport),
     /// The script's output.
     Observed(Result<String, JobError>),
+    Disposable,
+    DisposableNotRemembered(JobError),
     /// The path of the saved report.
     ReportWritten(Result<SavedReport, JobError>),
 }
@@ -56,6 +62,8 @@ pub(crate) fn on_done(
         LabResult::Observed(output) => {
             return predictions::on_script_ended(cx, lab, &output).into_iter().collect();
         }
+        LabResult::Disposable => return vec![disposable::allow(lab)],
+        LabResult::DisposableNotRemembered(error) => disposable::on_not_remembered(cx, &error),
         LabResult::Exercise(report) => return exercise::on_report(cx, lab, report),
         LabResult::OtherCaFound(offer) => {
             return Vec::from_iter(other_ca::on_found(cx, lab, offer));

@@ -80,6 +80,9 @@ pub(super) fn entries(cx: &Context) -> Vec<AddedEntry> {
 impl MenuEntry {
     fn describe(self, cx: &Context, place: Place) -> AddedEntry {
         let (title, enter_label, description) = match self {
+            Self::Drill if cx.is_lab() => {
+                ("Drill", "drill", "Stop the leader, or split the network, while a client writes.")
+            }
             Self::Drill => {
                 ("Drill", "drill", "Stop the leader while a client writes, and watch the election.")
             }

@@ -5,6 +5,7 @@ pub mod by_hand;
 pub mod disposable;
 pub mod drill;
 pub mod exercises;
+pub mod split;
 
 use super::LabState;
 use crate::ui::screen::frame::{Page, PageId, pages};
@@ -15,5 +16,6 @@ pages! {
     Disposable => disposable: disposable::Disposable,
     ByHand => by_hand: by_hand::ByHand,
     Drill => drill: drill::Drill,
+    Split => split: split::Split,
     Exercises => exercises: exercises::Exercises,
 }

@@ -25,6 +25,8 @@ pub struct LabState {
     pub earlier: Arc<LabWork>,
     /// The drill opens once this run has found the cluster healthy.
     pub opens_drill: bool,
+    /// The user has confirmed that a drill may break the lab's own machines.
+    pub(super) has_disposable_machines: bool,
     /// The report that was saved last.
     pub(super) report: Option<PathBuf>,
     /// The lab's cluster was restarted after an exam. Its state is unknown until a new run checks

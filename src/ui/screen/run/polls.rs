@@ -32,7 +32,7 @@ pub(crate) fn is_visible(cx: &Context) -> bool {
         PageId::Exercises,
     ];
     // A drill watches the members itself.
-    let awaits_drill = cx.page == PageId::Drill && !is_drilling(cx);
+    let awaits_drill = cx.page.is_drill() && !is_drilling(cx);
     let is_open = pages.contains(&cx.page) || awaits_drill || cx.additions.has_repair_shell;
     let shows_result = is_open && cx.run.ended.is_some() && cluster_exists(cx);
 

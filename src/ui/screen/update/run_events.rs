@@ -52,7 +52,10 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
             model.select_busy_node();
         }
         Event::Confirmed if model.page == PageId::Review => model.page = PageId::Run,
-        Event::Drill { what: DrillEvent::Ended } => model.pages.lab.drill.on_ended(),
+        Event::Drill { what: DrillEvent::Ended } => {
+            model.pages.lab.drill.on_ended();
+            model.pages.lab.split.on_ended();
+        }
         Event::Judged { ended, .. } => return on_verdict(model, *ended, record.ms),
         Event::RunEnded { .. } if !had_verdict => return show_result(model),
         _ => {}

@@ -9,7 +9,7 @@ use ratatui::{
 use crate::{
     base::{units, words::count},
     logic::{
-        record::Intent,
+        record::{Intent, drill::split::Sides},
         run_view::{RunPhase, cluster::ClusterHealth},
         script::Step,
     },
@@ -151,6 +151,7 @@ fn badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
         && run.changes.voters().is_empty();
 
     match model.cluster().health {
+        _ if split_sides(model).is_some() => ("SPLIT", theme.warn),
         _ if model.is_setup_by_hand() && model.running() => ("BY HAND", theme.busy),
         _ if is_checking => ("CHECKING", theme.busy),
         ClusterHealth::NotStarted => run_badge(model, theme),
@@ -193,6 +194,9 @@ fn has_changed(model: &Model) -> bool {
 
 /// A note on the run for beside the badge, such as "paused"; `None` if it would add nothing.
 fn activity(model: &Model) -> Option<String> {
+    if let Some(sides) = split_sides(model) {
+        return Some(format!("{} and {}", sides.majority.len(), sides.minority.len()));
+    }
     if let Some(drill) = model.run.drill.as_ref().filter(|drill| !drill.ended) {
         return Some(match drill.stopped().count() {
             0 => "drill".to_owned(),
@@ -208,6 +212,12 @@ fn activity(model: &Model) -> Option<String> {
         (true, false) => "stopped safely",
     };
     Some(activity.to_owned())
+}
+
+/// The sides, while a drill has split the network.
+fn split_sides(model: &Model) -> Option<&Sides> {
+    let split = model.run.drill.as_ref().filter(|drill| !drill.ended)?.split.as_ref()?;
+    split.is_cut().then_some(&split.sides)
 }
 
 fn is_about_cluster(model: &Model) -> bool {

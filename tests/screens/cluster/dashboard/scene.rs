@@ -9,7 +9,7 @@ use quorate::{
         status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Reach, Status},
         survey::{
             MemberAnswer,
-            journal::JournalTail,
+            journal::{JournalTail, Topic},
             observation::{KnownMember, PathSeen},
         },
     },
@@ -190,6 +190,7 @@ impl Scene {
         let node = self.model.selected().expect("a node").plan.name.clone();
         self.finish(JobResult::Cluster(ClusterResult::JournalRead {
             node,
+            topic: Topic::All,
             tail: Ok(JournalTail::parse(JOURNAL)),
         }));
     }

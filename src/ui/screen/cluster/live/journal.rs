@@ -1,11 +1,15 @@
-//! Follows etcd's journal on the selected node, while the screen shows it.
+//! Follows etcd's journal while the screen shows it: on the selected node, or in a drill, on the
+//! member that has won the election.
 
 use std::time::Duration;
 
 use super::health::shows_failure;
 use crate::{
     cluster::MemberName,
-    logic::survey::journal::JournalTail,
+    logic::{
+        run_view::drill::DrillState,
+        survey::journal::{JournalTail, Topic},
+    },
     ui::screen::{
         cluster::{ClusterJob, Effect, Live},
         frame::{Context, JobError, Overlay, PageId},
@@ -26,7 +30,7 @@ const MIN_ROWS_FOR_PANEL: u16 = 32;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct State {
-    node: Option<MemberName>,
+    source: Option<(MemberName, Topic)>,
     /// `None` until the first read has ended.
     tail: Option<Result<JournalTail, JobError>>,
     read_at: Duration,
@@ -38,26 +42,44 @@ pub struct State {
 /// Whether `l` shows etcd's journal on this page. Elsewhere, it shows quorate's output.
 pub fn is_available(cx: &Context, live: &Live) -> bool {
     let is_about_etcd =
-        cx.page == PageId::Drill || (cx.page == PageId::Cluster && !shows_failure(cx, live));
+        cx.page.is_drill() || (cx.page == PageId::Cluster && !shows_failure(cx, live));
     is_about_etcd && cx.capabilities.refresh && !cx.is_replay()
 }
 
 /// Whether a large window shows the journal in a panel. It does not while the user is searching for
 /// the cause of a fault, which the journal would reveal.
 pub fn has_panel(cx: &Context, live: &Live) -> bool {
-    cx.page == PageId::Drill && is_available(cx, live) && !cx.hides_cause()
+    cx.page.is_drill() && is_available(cx, live) && !cx.hides_cause()
+}
+
+/// The member whose journal is shown. A stopped member's has only its own end, and no vote.
+pub fn node(cx: &Context) -> Option<&MemberName> {
+    let selected = &cx.selected()?.plan.name;
+    let drill = cx.run.drill.as_ref().filter(|_| cx.page.is_drill() && !cx.is_node_picked);
+    Some(drill.and_then(DrillState::witness).unwrap_or(selected))
+}
+
+/// The panel of a drill has only the elections, which other entries would push out within a second.
+pub fn topic(cx: &Context) -> Topic {
+    if cx.overlay == Some(Overlay::Log) { Topic::All } else { Topic::Elections }
+}
+
+impl State {
+    fn follows(&self, node: &MemberName, topic: Topic) -> bool {
+        self.source.as_ref().is_some_and(|source| (&source.0, source.1) == (node, topic))
+    }
 }
 
 /// The time until the next read, if one is scheduled.
 pub(super) fn time_until_read(cx: &Context, live: &Live) -> Option<Duration> {
     let state = &live.journal;
-    let node = &cx.selected()?.plan.name;
+    let node = node(cx)?;
     let interval = match cx.overlay {
         Some(Overlay::Log) if is_available(cx, live) => OVERLAY_INTERVAL,
         None if has_panel(cx, live) && cx.window.1 >= MIN_ROWS_FOR_PANEL => PANEL_INTERVAL,
         _ => return None,
     };
-    if state.node.as_ref() != Some(node) {
+    if !state.follows(node, topic(cx)) {
         return Some(Duration::ZERO);
     }
 
@@ -76,28 +98,35 @@ pub(super) fn tick(cx: &Context, live: &mut Live) -> Option<Effect> {
         return None;
     }
 
-    let node = cx.selected()?.plan.name.clone();
+    let (node, topic) = (node(cx)?.clone(), topic(cx));
     let state = &mut live.journal;
-    if state.node.replace(node.clone()).as_ref() != Some(&node) {
+    if !state.follows(&node, topic) {
+        state.source = Some((node.clone(), topic));
         state.tail = None;
     }
     state.is_pending = true;
     let cursor = state.tail.iter().flatten().map(|tail| tail.cursor.clone()).collect();
-    Some(Effect::Job(ClusterJob::ReadJournal { node, cursor }))
+    Some(Effect::Job(ClusterJob::ReadJournal { node, cursor, topic }))
 }
 
 pub(crate) fn on_read(
     cx: &Context,
     live: &mut Live,
     node: &MemberName,
-    tail: Result<Option<JournalTail>, JobError>,
+    topic: Topic,
+    mut tail: Result<Option<JournalTail>, JobError>,
 ) {
     let state = &mut live.journal;
-    if state.node.as_ref() == Some(node) {
+    if state.follows(node, topic) {
         if tail.is_err() && matches!(state.tail, Some(Ok(_))) {
             state.failures += 1;
         } else {
             state.failures = 0;
+            if let (Topic::Elections, Ok(Some(newer))) = (topic, &mut tail)
+                && let Some(Ok(earlier)) = state.tail.take()
+            {
+                newer.keep_older(earlier);
+            }
             state.tail = tail.transpose().or(state.tail.take());
         }
         state.read_at = cx.now;
@@ -109,11 +138,10 @@ pub fn is_stale(live: &Live) -> bool {
     live.journal.failures > 0
 }
 
-/// The selected node's journal; `None` until it has been read.
+/// The journal that is shown; `None` until it has been read.
 pub fn tail<'a>(cx: &Context, live: &'a Live) -> Option<&'a Result<JournalTail, JobError>> {
     let state = &live.journal;
-    let node = &cx.selected()?.plan.name;
-    if state.node.as_ref() == Some(node) { state.tail.as_ref() } else { None }
+    if state.follows(node(cx)?, topic(cx)) { state.tail.as_ref() } else { None }
 }
 
 pub(crate) fn hint(cx: &Context, live: &Live) -> Option<&'static str> {

@@ -1,4 +1,4 @@
-//! etcd's journal on the selected node, with the newest entry last.
+//! etcd's journal on one node, with the newest entry last.
 
 use jiff::Timestamp;
 use ratatui::text::{Line, Span};
@@ -19,20 +19,24 @@ const TIME_WIDTH: usize = 9;
 const GATEWAY_WARNING: &str = "ignoring common name in gRPC-gateway proxy request";
 const GATEWAY_NOTE: &str = "Harmless: quorate's checks use this gateway, etcd's JSON interface.";
 
-/// As an overlay, the journal scrolls. As a panel, it leaves out the long fields of routine
-/// entries.
+/// As an overlay, the journal scrolls. As a panel, it has only the elections, with the members'
+/// names for their IDs, and without the long fields of routine entries.
 pub(crate) fn draw(cx: &Context, live: &Live, theme: &Theme, mut writer: RowWriter<'_>) {
-    let Some(node) = cx.selected() else { return };
+    let Some(node) = journal::node(cx) else { return };
     let is_overlay = cx.overlay == Some(Overlay::Log);
     let summary = summary(cx, live, is_overlay);
-    let name = names::of_node(cx, node.plan.name.as_str(), writer.width().saturating_sub(24));
-    let panel = Panel::new(name).subtitle("etcd's journal").summary(summary).active(is_overlay);
+    let name = names::of_node(cx, node.as_str(), writer.width().saturating_sub(32));
+    let subtitle = if is_overlay { "etcd's journal" } else { "votes in etcd's journal" };
+    let panel = Panel::new(name).subtitle(subtitle).summary(summary).active(is_overlay);
     let mut writer = panel.fill(theme, &mut writer, 0);
 
     let entries = match journal::tail(cx, live) {
         None => return writer.line(theme.muted("Reading the journal.")),
         Some(Err(error)) => {
             return writer.message(theme.error(), &format!("Cannot read the journal: {error}."));
+        }
+        Some(Ok(tail)) if tail.entries.is_empty() && !is_overlay => {
+            return writer.line(theme.muted("No election lately."));
         }
         Some(Ok(tail)) if tail.entries.is_empty() => {
             return writer.line(theme.muted("The journal has no entries for etcd."));
@@ -87,7 +91,13 @@ fn message_lines(
         Level::Warning => ("! ", theme.warn),
         Level::Error => ("✗ ", theme.bad),
     };
-    let message = text::wrap_code(&format!("{mark}{}", entry.message), width);
+    let mut message = format!("{mark}{}", entry.message);
+    if cx.overlay != Some(Overlay::Log) {
+        for answer in cx.run.nodes.iter().filter_map(|node| node.member.as_ref()) {
+            message = message.replace(&answer.id.to_string(), answer.node.as_str());
+        }
+    }
+    let message = text::wrap_code(&message, width);
     let mut lines: Vec<Line<'_>> =
         message.into_iter().map(|row| vec![Span::styled(row, style)].into()).collect();
 

@@ -23,7 +23,11 @@ use crate::{
             Context, Controls, Destination, Exit, Focus, Form, Page, PageId, StepStatus, prose,
         },
         kit::{Command, KeyHint, Parts, RowWriter, Theme},
-        lab::{Effect, LabDialog, LabState},
+        lab::{
+            Effect, LabState,
+            disposable::{self, Breakage},
+            pages::split,
+        },
         run::polls,
     },
 };
@@ -46,6 +50,8 @@ pub enum DrillAction {
     StopAnother(MemberName, usize),
     /// Stop this member and lose the quorum; confirmed by typing the member's name.
     LoseQuorum(MemberName, usize),
+    /// Open the page of the network split.
+    Split,
     /// Restart these members.
     Restart(Vec<MemberName>),
     /// Restart all members, check every write, and end the drill.
@@ -67,6 +73,7 @@ impl DrillAction {
                 [_, _] => "Restart both".to_owned(),
                 all => format!("Restart all {}", number(all.len())),
             },
+            Self::Split => "Split the network".to_owned(),
             Self::End => "End the drill".to_owned(),
             Self::Leave => "Back to the cluster".to_owned(),
         }
@@ -76,6 +83,7 @@ impl DrillAction {
         match self {
             Self::Stop(_) => "stop it",
             Self::StopAnother(..) | Self::LoseQuorum(..) => "stop another",
+            Self::Split => "see the split",
             Self::Restart(_) => "restart",
             Self::End => "end the drill",
             Self::Leave => "back",
@@ -98,9 +106,10 @@ pub fn choices(cx: &Context) -> Vec<DrillAction> {
 /// The actions before a drill has begun, and after it has ended.
 fn idle_choices(cx: &Context) -> Vec<DrillAction> {
     let stop = polls::leader(cx).map(DrillAction::Stop);
-    let mut choices: Vec<_> = stop.into_iter().chain([DrillAction::Leave]).collect();
+    let split = split::is_on_offer(cx).then_some(DrillAction::Split);
+    let mut choices: Vec<_> = stop.into_iter().chain(split).chain([DrillAction::Leave]).collect();
     if !cx.machines().may_break() || cx.run.drill.is_some() {
-        choices.reverse();
+        choices.rotate_right(1);
     }
     choices
 }
@@ -148,10 +157,13 @@ impl Drill {
         self.is_ending = false;
     }
 
-    fn run_action(&mut self, cx: &Context, action: DrillAction) -> Vec<Effect> {
+    fn run_action(&mut self, cx: &Context, lab: &LabState, action: DrillAction) -> Vec<Effect> {
         match action {
             DrillAction::Stop(node) | DrillAction::StopAnother(node, _) => stop(node, None),
-            DrillAction::LoseQuorum(node, _) => vec![Effect::Ask(LabDialog::LoseQuorum(node))],
+            DrillAction::LoseQuorum(node, _) => {
+                Vec::from_iter(disposable::begin(cx, lab, Breakage::LoseQuorum(node)))
+            }
+            DrillAction::Split => vec![Effect::Open(Destination::Page(PageId::Split))],
             DrillAction::Restart(_) => vec![Effect::Send(RunCommand::Drill(DrillStep::RestartAll))],
             DrillAction::End => vec![Effect::Send(RunCommand::Drill(DrillStep::End))],
             DrillAction::Leave => self.end(cx),
@@ -173,7 +185,7 @@ impl Form<LabState> for Drill {
     fn activate(&mut self, cx: &mut Context, lab: &mut LabState, _: &Self::Id) -> Vec<Effect> {
         let action = self.selected(cx, lab);
         self.focus.reset();
-        action.map_or_else(Vec::new, |action| self.run_action(cx, action))
+        action.map_or_else(Vec::new, |action| self.run_action(cx, lab, action))
     }
 
     fn focus(&self) -> &Focus<Self::Id> {
@@ -213,18 +225,28 @@ impl Page<LabState> for Drill {
     }
 
     fn enter_changes_machines(&self, cx: &Context, lab: &LabState) -> bool {
-        self.selected(cx, lab) != Some(DrillAction::Leave)
+        !matches!(self.selected(cx, lab), Some(DrillAction::Leave | DrillAction::Split))
     }
 
     fn status_line(&self, cx: &Context, lab: &LabState) -> String {
         let Some(drill) = active_drill(cx) else {
+            let selected = self.selected(cx, lab);
             return match &cx.run.drill {
+                _ if selected == Some(DrillAction::Split) => {
+                    "Cut the leader off from most members. You see the two sides first.".to_owned()
+                }
                 Some(_) => "The drill is over. All members are up again.".to_owned(),
-                None if cx.machines().may_break() => {
+                None if cx.is_lab()
+                    && !cx.machines().may_break()
+                    && selected == Some(DrillAction::Leave) =>
+                {
+                    "To begin, choose Stop.".to_owned()
+                }
+                None if cx.is_lab() => {
                     "A stopped member stays down until you restart it, or close this window."
                         .to_owned()
                 }
-                None if self.selected(cx, lab) == Some(DrillAction::Leave) => {
+                None if selected == Some(DrillAction::Leave) => {
                     "To begin, choose Stop. The member restarts by itself after 60 s.".to_owned()
                 }
                 None => {
@@ -245,7 +267,7 @@ impl Page<LabState> for Drill {
             .min_by_key(|(_, ms)| *ms);
         match first_stopped {
             Some((member, _)) if member.starting => format!("Starting {}.", member.node),
-            Some(_) if cx.machines().may_break() => format!(
+            Some(_) if cx.is_lab() => format!(
                 "Take your time. If you close this window, all members return within {} s.",
                 drill.back_s
             ),
@@ -288,11 +310,11 @@ impl Page<LabState> for Drill {
         prose::write(writer, theme, &lesson(Step::Drill).background);
     }
 
-    fn on_open(&mut self, cx: &mut Context, _: &mut LabState) -> Vec<Effect> {
+    fn on_open(&mut self, cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
         // Clear a finished drill from the screen; its results stay in the log.
         cx.run.drill.take_if(|drill| drill.ended);
         *self = Self { breaks_quorum: self.breaks_quorum, ..Self::default() };
-        Vec::new()
+        Vec::from_iter(disposable::recall(cx, lab))
     }
 
     fn breadcrumbs(&self, cx: &Context, _: &LabState) -> Vec<(StepStatus, &'static str)> {

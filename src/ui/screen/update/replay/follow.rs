@@ -56,8 +56,10 @@ pub fn follow_replay(model: &mut Model) {
 
 fn recorded_page(run: &RunView) -> PageId {
     // The result of a drill stays visible until an exercise or the next run begins.
-    if run.drill.as_ref().is_some_and(|drill| !drill.ended || run.exercise_events.is_empty()) {
-        return PageId::Drill;
+    if let Some(drill) = &run.drill
+        && (!drill.ended || run.exercise_events.is_empty())
+    {
+        return if drill.split.is_some() { PageId::Split } else { PageId::Drill };
     }
 
     if run.ended.is_some() {

@@ -10,27 +10,32 @@ use super::{Drill, has_lost_quorum};
 use crate::{
     base::{
         units::seconds,
-        words::{capitalize, count, number},
+        words::{capitalize, number},
     },
+    cluster::MemberName,
     logic::{
         record::drill::Pulse,
         run_view::{
-            cluster::{Member, MemberState, Role},
+            cluster::{Member, MemberState},
             drill::DrillState,
-            node::NodeState,
         },
         script::Step,
     },
     ui::screen::{
         cluster::{Live, live::journal, widgets},
-        frame::{Context, names},
+        frame::{Context, PageId},
         kit::{
             Panel, RowWriter, Theme,
             layout::{split_right, split_top},
             panel::FRAME_ROWS,
             text::{self, cells},
         },
-        lab::{LabState, predictions},
+        lab::{
+            LabState,
+            pages::split,
+            predictions,
+            raft_table::{self, Row},
+        },
         run::{
             polls::leader,
             widgets::{cluster_panel, history, progress},
@@ -43,6 +48,8 @@ const CELLS_BEFORE_STOP: usize = 8;
 /// The labels before the bars, and the marks and counts after them, in cells.
 const LABEL_WIDTH: usize = 8;
 const COUNTS_WIDTH: usize = 20;
+/// The members' table has a heading, and their lanes have none.
+const HEADING_ROWS: u16 = 1;
 /// The height of the clients' panel with three bars, their marks and their axis, in rows.
 const CLIENT_ROWS: u16 = 7;
 /// The height of the clients' panel without the marks and the axis, in rows.
@@ -66,7 +73,7 @@ pub(crate) fn draw(cx: &Context, lab: &LabState, theme: &Theme, area: Rect, buf:
     }
 }
 
-/// Draws etcd's journal, or else the history, in the rows of `area` that [`draw`] leaves free.
+/// Draws etcd's journal, or else the history, in the rows of `area` that a drill's page leaves free.
 pub(crate) fn draw_background(
     cx: &Context,
     live: &Live,
@@ -74,7 +81,10 @@ pub(crate) fn draw_background(
     area: Rect,
     buf: &mut Buffer,
 ) {
-    let free = Areas::new(cx, area).background;
+    let free = match cx.page {
+        PageId::Split => split::view::free_area(cx, area),
+        _ => Areas::new(cx, area).background,
+    };
     if area.height < MIN_ROOMY_HEIGHT || free.is_empty() {
         return;
     }
@@ -95,7 +105,7 @@ struct Areas {
 
 impl Areas {
     fn new(cx: &Context, area: Rect) -> Self {
-        let member_rows = cells(cx.run.nodes.len()) + FRAME_ROWS;
+        let member_rows = cells(cx.run.nodes.len()) + HEADING_ROWS + FRAME_ROWS;
         let side_width = if area.width < 80 { 0 } else { progress::side_width(area.width) };
         let is_roomy = area.height >= MIN_ROOMY_HEIGHT;
 
@@ -112,7 +122,7 @@ impl Areas {
 
         let (top, rest) = split_top(area, top_rows);
         let (members, picture) = split_right(top, side_width);
-        let has_lanes = is_roomy && members.height >= 2 * member_rows;
+        let has_lanes = is_roomy && members.height >= 2 * member_rows - HEADING_ROWS;
         let (members, lanes) =
             split_top(members, if has_lanes { member_rows } else { members.height });
         let (clients, background) = split_top(rest, client_rows);
@@ -177,80 +187,42 @@ fn draw_members(cx: &Context, lab: &LabState, theme: &Theme, area: Rect, buf: &m
     let mut writer = Panel::new("Members")
         .summary(describe_risk(cx, lab).unwrap_or_default())
         .draw(theme, area, buf);
-    let longest = cx.run.nodes.iter().map(|node| text::width(node.plan.name.as_str())).max();
-    let name_width = longest.unwrap_or_default().min(writer.width().saturating_sub(37).max(10));
-
-    for node in &cx.run.nodes {
-        let name = names::of_node(cx, node.plan.name.as_str(), name_width);
-        let mut line = Line::from(text::pad_to_width(&name, name_width + 1));
-        let (state, notes) = member_state(cx, node, theme);
-        line.extend(state);
-        for note in notes {
-            if line.width() + text::width(&note) <= writer.width() {
-                line.push_span(theme.muted(note));
-            }
-        }
-        writer.line(line);
-    }
+    let rows = cx.run.nodes.iter().map(|node| member_row(cx, &node.plan.name, theme));
+    raft_table::write(cx, rows.collect(), theme, &mut writer);
 }
 
-/// A member's symbol and state, and notes that are shown as far as they fit.
-fn member_state(
-    cx: &Context,
-    node: &NodeState,
-    theme: &Theme,
-) -> ([Span<'static>; 2], Vec<String>) {
+fn member_row<'a>(cx: &Context, node: &'a MemberName, theme: &Theme) -> Row<'a> {
     let drill = cx.run.drill.as_ref();
-    let seen = drill.and_then(|drill| drill.member(&node.plan.name));
+    let seen = drill.and_then(|drill| drill.member(node));
+    let is_behind =
+        seen.is_some_and(|seen| seen.stopped.is_some() || (seen.back.is_some() && !seen.caught_up));
+    let row = |state, note: &str| Row { node, state, note: note.to_owned(), is_behind };
 
     if let Some(seen) = seen
-        && let Some((ms, was_leader)) = seen.stopped
+        && let Some((_, was_leader)) = seen.stopped
     {
-        let label = if seen.starting { " starting" } else { " stopped by you" };
-        let mut notes = Vec::new();
-        if was_leader {
-            notes.push(format!("  was leader, term {}", seen.term));
-        }
-        notes.push(time_note(cx, ms));
-        return ([theme.error(), Span::styled(label, theme.bad)], notes);
+        let label = if seen.starting { " starting" } else { " stopped" };
+        let note = if was_leader { ", was leader" } else { " by you" };
+        return row(
+            [theme.error(), Span::styled(label, theme.bad)],
+            if seen.starting { "" } else { note },
+        );
     }
-
     if has_lost_quorum(cx) {
-        let state = [Span::styled("◐ ", theme.warn), "running; no majority, so no leader".into()];
-        return (state, Vec::new());
+        return row([Span::styled("◐ ", theme.warn), "no majority".into()], ", no leader");
     }
-    if leader(cx).as_ref() == Some(&node.plan.name) {
-        let state = [Span::styled("★ ", theme.leader), Span::styled("leader", theme.leader)];
-        return (state, election_notes(cx, node));
+    if leader(cx).as_ref() == Some(node) {
+        return row([Span::styled("★ ", theme.leader), Span::styled("leader", theme.leader)], "");
     }
 
-    let label = match seen.map(|seen| (seen.back, seen.caught_up)) {
-        Some((Some(_), false)) => "back, catching up",
-        Some((Some(true), true)) => "restarted by its timer, caught up",
-        Some((Some(false), true)) => "back, caught up",
-        _ if leader(cx).is_none() => "electing a leader",
-        _ => "follower",
+    let (label, note) = match seen.map(|seen| (seen.back, seen.caught_up)) {
+        Some((Some(_), false)) => ("back, catching up", ""),
+        Some((Some(true), true)) => ("back by its timer", ", caught up"),
+        Some((Some(false), true)) => ("back, caught up", ""),
+        _ if leader(cx).is_none() => ("electing a leader", ""),
+        _ => ("follower", ""),
     };
-    ([Span::styled("● ", theme.good), label.into()], Vec::new())
-}
-
-/// The term, the followers and the time of the drill's latest election, if `node` has won it.
-fn election_notes(cx: &Context, node: &NodeState) -> Vec<String> {
-    let election = cx.run.drill.as_ref().and_then(|drill| drill.leads.as_ref());
-    let Some((winner, ms, term, _)) = election else { return Vec::new() };
-    if *winner != node.plan.name {
-        return Vec::new();
-    }
-
-    let cluster = cx.cluster();
-    let followers = cluster.members.iter().filter(|member| member.role == Some(Role::Follower));
-    let followers = format!(", {}", count(followers.count(), "follower"));
-    vec![format!("  term {term}"), followers, time_note(cx, *ms)]
-}
-
-/// The time of day, to a tenth of a second.
-fn time_note(cx: &Context, ms: u64) -> String {
-    format!("  at {}.{}", cx.clock(ms).unwrap_or_default(), ms % 1000 / 100)
+    row([Span::styled("● ", theme.good), label.into()], note)
 }
 
 fn draw_clients(cx: &Context, drill: &DrillState, theme: &Theme, area: Rect, buf: &mut Buffer) {

@@ -1,0 +1,1 @@
+systemctl try-restart "$timer" && systemctl is-active -q "$timer"

@@ -1,0 +1,1 @@
+has_rules || { echo 'nothing is cut'; exit 1; }
