@@ -2,6 +2,7 @@
 
 pub mod change_lesson;
 pub mod checklist;
+pub mod consequence;
 pub mod course;
 pub mod drill;
 pub mod exercise;

@@ -27,6 +27,10 @@ const RISK: &str = "[risk] ";
 const NOTE: &str = "[note] ";
 /// Precedes the key of a setting, and the number of its line in the file.
 const LINE: &str = "[line] ";
+/// Precedes a key in the file that the plan does not have, and the number of its line.
+const OTHER: &str = "[other] ";
+/// A key that differs from a missing one by at most this many edits is its misspelling.
+const MAX_TYPOS: usize = 2;
 /// The prefixes with which the shell function `compare_settings` prints a wrong setting.
 const ACTUAL: &str = "is: ";
 const EXPECTED: &str = "should be: ";
@@ -41,13 +45,19 @@ pub struct WrongSetting<'a> {
     pub actual: Option<&'a str>,
     /// `None` if the line has to go.
     pub expected: Option<&'a str>,
+    /// The key as the file has it, if the line is missing because of a typo.
+    pub misspelled: Option<&'a str>,
 }
 
 impl WrongSetting<'_> {
     /// Cuts a member list down to the one member that differs.
     fn without_right_members(self) -> Self {
-        let Self { key: "ETCD_INITIAL_CLUSTER", actual: Some(actual), expected: Some(expected) } =
-            self
+        let Self {
+            key: "ETCD_INITIAL_CLUSTER",
+            actual: Some(actual),
+            expected: Some(expected),
+            ..
+        } = self
         else {
             return self;
         };
@@ -69,7 +79,7 @@ impl<'a> Feedback<'a> {
     /// The output without the tagged lines.
     pub fn lines(self) -> impl Iterator<Item = &'a str> {
         let is_tagged = |line: &str| {
-            [MISTAKE, SYMPTOM, HANDOUT, COMMAND, RISK, NOTE, LINE]
+            [MISTAKE, SYMPTOM, HANDOUT, COMMAND, RISK, NOTE, LINE, OTHER]
                 .iter()
                 .any(|t| line.starts_with(t))
         };
@@ -105,10 +115,25 @@ impl<'a> Feedback<'a> {
         self.0.iter().any(|line| line == HANDOUT)
     }
 
-    /// Where the file sets `key`.
-    pub fn line_number(self, key: &str) -> Option<usize> {
-        let mut places = self.0.iter().filter_map(|line| line.strip_prefix(LINE)?.split_once(' '));
+    /// Where the file has `setting`.
+    pub fn line_number(self, setting: &WrongSetting<'_>) -> Option<usize> {
+        let key = setting.misspelled.unwrap_or(setting.key);
+        let mut places = self.places(LINE).chain(self.places(OTHER));
         places.rfind(|(name, _)| *name == key)?.1.parse().ok()
+    }
+
+    /// The keys and line numbers that follow `tag`.
+    fn places(self, tag: &'static str) -> impl DoubleEndedIterator<Item = (&'a str, &'a str)> {
+        self.0.iter().filter_map(move |line| line.strip_prefix(tag)?.split_once(' '))
+    }
+
+    /// The key in the file that was meant to be `missing`.
+    fn misspelling(self, missing: &str) -> Option<&'a str> {
+        let typos = |key: &&str| strsim::damerau_levenshtein(&key.to_uppercase(), missing);
+        self.places(OTHER)
+            .map(|(key, _)| key)
+            .min_by_key(typos)
+            .filter(|key| typos(key) <= MAX_TYPOS)
     }
 
     /// One reason for each mistake. Empty if the task is merely not done yet.
@@ -123,7 +148,7 @@ impl<'a> Feedback<'a> {
         }
     }
 
-    /// The lines with a wrong value, and then those that are missing.
+    /// The lines with a wrong value or key, and then those that are missing.
     pub fn wrong_settings(self) -> Vec<WrongSetting<'a>> {
         let mut wrong = Vec::new();
         let mut found = None;
@@ -138,9 +163,10 @@ impl<'a> Feedback<'a> {
                 key,
                 actual: actual.map(|(_, value)| value),
                 expected: expected.map(|(_, value)| value),
+                misspelled: if actual.is_none() { self.misspelling(key) } else { None },
             }));
         }
-        wrong.sort_by_key(|setting| setting.actual.is_none());
+        wrong.sort_by_key(|setting| setting.actual.or(setting.misspelled).is_none());
         wrong.into_iter().map(WrongSetting::without_right_members).collect()
     }
 
@@ -148,12 +174,15 @@ impl<'a> Feedback<'a> {
     fn describe_wrong_settings(self) -> Vec<String> {
         let mut wrong = Vec::new();
         let mut missing = Vec::new();
-        for WrongSetting { key, actual, expected } in self.wrong_settings() {
+        for WrongSetting { key, actual, expected, misspelled } in self.wrong_settings() {
             match (actual, expected) {
                 (Some(actual), Some(expected)) => {
                     wrong.push(format!("{key}: {}", describe_difference(actual, expected)));
                 }
                 (Some(_), None) => wrong.push(format!("{key}: remove this line")),
+                (None, _) if let Some(typo) = misspelled => {
+                    wrong.push(format!("{typo} should be spelled {key}"));
+                }
                 (None, _) => missing.push(key),
             }
         }
@@ -254,8 +283,29 @@ mod tests {
         {
             let key = "ETCD_INITIAL_CLUSTER";
             let output = lines(&format!("is: {key}={actual}\nshould be: {key}=a=1,b=2,c=3"));
-            let expected = WrongSetting { key, actual: Some(shown.0), expected: Some(shown.1) };
+            let expected = WrongSetting {
+                key,
+                actual: Some(shown.0),
+                expected: Some(shown.1),
+                misspelled: None,
+            };
             assert_eq!(Feedback(&output).wrong_settings(), [expected]);
+        }
+    }
+
+    #[test]
+    fn a_missing_setting_is_misspelled_only_if_the_file_has_a_similar_key() {
+        for (other, mistake, line) in [
+            ("ETCD_DATADIR", "ETCD_DATADIR should be spelled ETCD_DATA_DIR", Some(7)),
+            ("etcd-data-dir", "etcd-data-dir should be spelled ETCD_DATA_DIR", Some(7)),
+            ("ETCD_WAL_DIR", "ETCD_DATA_DIR is missing", None),
+        ] {
+            let output = lines(&format!(
+                "[other] ETCD_DEBUG 2\n[other] {other} 7\nshould be: ETCD_DATA_DIR=/d\n[mistake]"
+            ));
+            let feedback = Feedback(&output);
+            assert_eq!(feedback.mistakes(), [mistake]);
+            assert_eq!(feedback.line_number(&feedback.wrong_settings()[0]), line);
         }
     }
 

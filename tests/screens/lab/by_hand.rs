@@ -264,6 +264,17 @@ should be: ETCD_INITIAL_CLUSTER=a=https://198.18.30.32:2380,b=https://198.18.30.
 }
 
 #[test]
+fn a_misspelled_setting_is_shown_with_its_line_and_its_consequence() {
+    let output = "[other] ETCD_NAEM 6\nshould be: ETCD_NAME=icc-etcd-1\n[mistake]";
+    let screen = ui_text(&configuring(output, false));
+    for text in
+        ["line 6", "is         ETCD_NAEM", "should be  ETCD_NAME ", "would ignore this line"]
+    {
+        assert!(screen.contains(text), "{text}\n{screen}");
+    }
+}
+
+#[test]
 fn a_wrong_list_of_five_members_is_shown_whole_at_80_columns() {
     let members = (1..=5).map(|n| format!("icc-etcd-{n}=https://198.18.130.3{n}:2380"));
     let right = members.collect::<Vec<_>>().join(",");

@@ -15,6 +15,12 @@ if [ -e "$file" ] && [ -z "$blanks" ]; then
       *[\"\']) echo '[note] The opening quote is missing.' ;;
       *://:*) echo '[note] The variable was empty. Set INTERNAL_IP in this shell, and write the file again.' ;;
     esac
+    # One of these may be a missing setting, misspelled.
+    awk -F= '{ gsub(/[ \t]/, "", $1) }
+      NR == FNR { known[$1]; next }
+      NF > 1 && $1 ~ /^[A-Za-z0-9_-]+$/ && !($1 in known) { print "[other] " $1, FNR }' - "$file" <<WANTED
+$wanted
+WANTED
     mistake "$file has wrong lines
 $said
 [line] $first $number" "$editor $typed"

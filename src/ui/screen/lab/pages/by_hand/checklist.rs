@@ -95,7 +95,7 @@ pub(super) fn next_task(
         if let Some((first, others)) = feedback.wrong_settings().split_first()
             && page.shell.terminal.is_full_screen()
         {
-            let place = wrong_setting::place(feedback.line_number(first.key), others.len());
+            let place = wrong_setting::place(feedback.line_number(first), others.len());
             let key = Span::styled(format!(" {}{GAP}", first.key), theme.strong);
             let heading = Line::from(vec![theme.error(), key, theme.muted(place)]);
             return std::iter::once(heading)
@@ -287,9 +287,10 @@ fn explain(
     let wrap = |text: &str| text::wrap(text, width, INDENT, INDENT).into_iter();
 
     if let Some((first, others)) = feedback.wrong_settings().split_first() {
-        let place = wrong_setting::place(feedback.line_number(first.key), others.len());
+        let place = wrong_setting::place(feedback.line_number(first), others.len());
         let mut lines = fold(heading(theme.muted(place)), width);
-        lines.extend(wrap(first.key).map(|row| Line::from(theme.muted(row))));
+        let label = if first.misspelled.is_some() { "A setting is misspelled." } else { first.key };
+        lines.extend(wrap(label).map(|row| Line::from(theme.muted(row))));
         lines.extend(wrong_setting::lines(first, theme, width));
 
         let mut diagnoses = page.node.iter().flat_map(|node| cx.run.mistakes(node));

@@ -1,4 +1,5 @@
-//! A wrong line of the settings: its value above the right one, with the difference in color.
+//! A wrong line of the settings: its value above the right one, with the difference in color,
+//! and what it would cause.
 
 use ratatui::{
     style::Style,
@@ -8,7 +9,7 @@ use ratatui::{
 use super::checklist::INDENT;
 use crate::{
     base::words::number,
-    logic::training::feedback::WrongSetting,
+    logic::training::{consequence, feedback::WrongSetting},
     ui::screen::kit::{Theme, text},
 };
 
@@ -26,12 +27,18 @@ pub(super) fn place(line: Option<usize>, others: usize) -> String {
 }
 
 pub(super) fn lines(setting: &WrongSetting<'_>, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    let WrongSetting { actual, expected, .. } = *setting;
+    let (actual, expected) = match setting.misspelled {
+        Some(typo) => (Some(typo), Some(setting.key)),
+        None => (setting.actual, setting.expected),
+    };
     let is = value_spans(actual, expected, "missing", theme.bad, theme);
     let should_be = value_spans(expected, actual, "removed", theme.good.patch(theme.strong), theme);
 
     let mut lines = labeled_rows("is", &is, theme, width);
     lines.extend(labeled_rows("should be", &should_be, theme, width));
+    let consequence = consequence::of(setting).into_iter();
+    let rows = consequence.flat_map(|sentence| text::wrap(sentence, width, INDENT, INDENT));
+    lines.extend(rows.map(Line::from));
     lines
 }
 
