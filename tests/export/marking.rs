@@ -257,7 +257,7 @@ fn work_is_complete_only_for_the_teachers_course_and_with_all_that_it_requires()
     assert_eq!(quorate(&["course", "new", &course.to_string_lossy()]).0, Some(0));
     fs::write(
         course.join("course.toml"),
-        read(&course.join("course.toml")).replace("predictions = 5", "predictions = 4"),
+        read(&course.join("course.toml")).replace("predictions = 3", "predictions = 2"),
     )
     .expect("written");
     let (code, table) = class.verify(&["class", "--course", "mine"]);

@@ -336,7 +336,6 @@ fn tui() -> Vec<Test> {
         exam::the_exam_names_what_is_wrong_and_accepts_another_way => cluster(3).on(Trixie),
         exercise_checks::a_tutorials_check_names_a_wrong_way_and_passes_after_the_right_one => cluster(3),
         exercise_checks::a_tutorials_check_names_a_wrong_way_and_passes_after_the_right_one => cluster(3).on(Trixie),
-        exercise_checks::the_prediction_of_install_sees_an_etcd_that_has_run_and_was_stopped => bare(3),
         exercises::a_tutorial_that_is_given_up_leaves_the_cluster_as_it_was => cluster(3),
         faults::every_fault_is_detected_and_can_be_repaired => cluster(5),
         guided::each_enter_of_a_guided_repair_changes_only_what_its_label_names => cluster(3).gate(),

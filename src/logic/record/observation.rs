@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::change::{PlannedChange, Voter};
 use crate::{
-    cluster::{ClusterId, MemberName, MemberPlan},
+    cluster::{ClusterId, MemberId, MemberName, MemberPlan},
     logic::survey::{
         MemberAnswer,
         observation::{NodeSeen, PathSeen},
@@ -39,6 +39,8 @@ pub enum Observation {
         /// Whether the member knows the cluster version, which means that it has seen a leader.
         decided: bool,
     },
+    /// The leader that the member `id` names, while the user starts the members by hand.
+    Elected { node: MemberName, id: MemberId, leader: MemberId, term: u64 },
     /// The cluster already exists, and differs from the one predicted from the cluster file.
     Existing {
         cluster: ClusterId,

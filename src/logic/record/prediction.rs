@@ -11,7 +11,11 @@ use crate::logic::script::Step;
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum PredictionEvent {
     Asked(AskedQuestion),
-    Predicted { answer: String },
+    Predicted {
+        answer: String,
+    },
+    /// The user has begun the step by hand, which none of its tasks reports.
+    Begun,
     Observed(ObservedAnswer),
 }
 

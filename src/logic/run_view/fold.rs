@@ -44,7 +44,7 @@ impl RunView {
 
         self.changes.apply(ms, &self.nodes, event);
         self.activities.apply(event);
-        self.predictions.apply(event);
+        self.predictions.apply(ms, event);
         self.guidance.apply(event);
         self.credits.apply(event, &self.guidance);
         self.extend_history(ms, had_verdict);
@@ -204,7 +204,7 @@ impl RunView {
                     node.plan.id = member.map_or(MemberId::NONE, |member| member.id);
                 }
             }
-            Observation::Changes { .. } => {}
+            Observation::Changes { .. } | Observation::Elected { .. } => {}
             Observation::CertificatesEnd { at_unix } => self.certificates_end = Some(*at_unix),
             Observation::Fsync { node, p99_us, of } => {
                 self.update_node(node, |n| n.fsync = Some((*p99_us, *of)));

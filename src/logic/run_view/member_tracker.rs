@@ -147,6 +147,11 @@ impl MemberTracker {
                 };
                 self.set(ms, node.as_str(), state);
             }
+            Observation::Elected { node, id, leader, term } => {
+                let last_seen = self.last_seen_mut(node.as_str());
+                last_seen.id = Some(*id);
+                last_seen.leader = Some((*leader, Some(*term)));
+            }
             Observation::Path(path) => {
                 let ends = (path.from.clone(), path.to.clone());
                 self.broken_paths.retain(|broken| *broken != ends);
@@ -442,7 +447,7 @@ impl MemberTracker {
     fn fresh_observations(&self, run: &RunView, now_ms: Option<u64>) -> FreshObservations<'_> {
         let is_changing = run.is_confirmed() && run.ended.is_none();
         let limit_ms = if is_changing { FRESH_DURING_CHANGE_MS } else { FRESH_MS };
-        let is_watched = is_watched_by_drill(run);
+        let is_watched = is_watched_by_drill(run) || is_started_by_hand(run);
 
         let fresh = self.by_name.iter().filter(|(_, last_seen)| {
             // A member of a new cluster that is not up yet stays so until the run reports
@@ -632,6 +637,14 @@ fn state_without_answer(member: &MemberStatus, kind: NoAnswerKind, health: Healt
 
 fn is_watched_by_drill(run: &RunView) -> bool {
     run.drill.as_ref().is_some_and(|drill| !drill.ended) && !run.is_over
+}
+
+/// Until the user has started all members, the run watches them, but reports only changes.
+fn is_started_by_hand(run: &RunView) -> bool {
+    run.is_followed
+        && run.ended.is_none()
+        && run.nodes.iter().any(|node| node.has_answered)
+        && run.nodes.iter().any(|node| !node.is_past(Step::Start))
 }
 
 /// A member that a drill stops does not count as up from the stop request until the drill has seen

@@ -21,6 +21,8 @@ pub struct Prediction {
     /// The step has begun, so it is too late to predict.
     pub has_begun: bool,
     pub observed: Option<ObservedAnswer>,
+    /// When the answer was observed, in milliseconds since the run began.
+    pub observed_ms: Option<u64>,
 }
 
 impl Prediction {
@@ -45,9 +47,9 @@ impl Predictions {
         &self.0
     }
 
-    pub(super) fn apply(&mut self, event: &Event) {
+    pub(super) fn apply(&mut self, ms: u64, event: &Event) {
         let step = match event {
-            Event::Prediction(event) => return self.record(event),
+            Event::Prediction(event) => return self.record(ms, event),
             Event::TaskStarted { task, .. }
                 if task.step != Step::Drill && !task.name.ends_with(task_name::STARTER_SUFFIX) =>
             {
@@ -62,7 +64,7 @@ impl Predictions {
         }
     }
 
-    fn record(&mut self, event: &PredictionEvent) {
+    fn record(&mut self, ms: u64, event: &PredictionEvent) {
         match (event, self.0.last_mut()) {
             (PredictionEvent::Asked(question), _) => {
                 // Drop the previous question if its step never began: the student did something
@@ -74,17 +76,20 @@ impl Predictions {
                     predicted: None,
                     has_begun: false,
                     observed: None,
+                    observed_ms: None,
                 });
             }
             (PredictionEvent::Predicted { answer }, Some(last)) if !last.has_begun => {
                 last.predicted = Some(answer.clone());
             }
+            (PredictionEvent::Begun, Some(last)) => last.has_begun = true,
             (PredictionEvent::Observed(observed), Some(last))
                 if last.predicted.is_some() && last.observed.is_none() =>
             {
                 // A question that is answered afterwards has no step that could begin.
                 last.has_begun = true;
                 last.observed = Some(observed.clone());
+                last.observed_ms = Some(ms);
             }
             _ => {}
         }

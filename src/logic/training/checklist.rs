@@ -74,7 +74,8 @@ pub fn start_note(
     };
     Some(if is_waiting {
         format!(
-            "etcd keeps waiting, even after a timeout or Ctrl-C. {rule}, so start {} more.",
+            "{} up. {rule}, so start {} more. etcd keeps waiting, even after a timeout or Ctrl-C.",
+            count_members(started, members),
             number(lacking)
         )
     } else if lacking == 1 {
@@ -82,6 +83,20 @@ pub fn start_note(
     } else {
         format!("{others}{rule}, so this start will wait for the others.")
     })
+}
+
+/// The note that replaces [`start_note`] once a quorum is `up`. Unless the `leader` is known, it
+/// names none.
+pub fn quorum_note(up: usize, members: usize, leader: Option<&str>) -> Option<String> {
+    let election = leader.map_or_default(|leader| format!(" They elected {leader}."));
+    (members > 1 && up >= quorum(members))
+        .then(|| format!("{} up: a quorum.{election}", count_members(up, members)))
+}
+
+/// Such as `Two of five are`.
+fn count_members(count: usize, members: usize) -> String {
+    let verb = if count == 1 { "is" } else { "are" };
+    format!("{} of {} {verb}", capitalize(&number(count)), number(members))
 }
 
 /// The note below the checklist while a member joins, if it differs from that of a setup.
@@ -150,6 +165,24 @@ mod tests {
         }
         let taught: BTreeSet<_> = TAUGHT.iter().map(|&(step, name)| (step.id(), name)).collect();
         assert_eq!(in_file, taught);
+    }
+
+    #[test]
+    fn the_notes_count_the_members_up_to_the_quorum_and_then_name_the_leader() {
+        for (members, needed, waiting, elected) in [
+            (3, 2, "One of three is up. Two of three are a quorum", "Two of three are up"),
+            (5, 3, "Two of five are up. Three of five are a quorum", "Three of five are up"),
+            (7, 4, "Three of seven are up. Four of seven are a quorum", "Four of seven are up"),
+        ] {
+            let note = start_note(needed - 1, needed - 1, members, true).unwrap();
+            assert!(note.starts_with(&format!("{waiting}, so start one more.")), "{note}");
+            assert_eq!(quorum_note(needed - 1, members, Some("a")), None);
+
+            assert_eq!(start_note(0, needed, members, false), None);
+            let note = |leader| quorum_note(needed, members, leader).unwrap();
+            assert_eq!(note(Some("a")), format!("{elected}: a quorum. They elected a."));
+            assert_eq!(note(None), format!("{elected}: a quorum."));
+        }
     }
 
     #[test]

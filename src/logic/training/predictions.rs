@@ -43,10 +43,14 @@ pub enum Source {
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Watch {
+    /// Whether a member gets a leader while too few run for a quorum.
+    FirstMember,
     /// Whether Verify's test value was read back through another member.
     TestValue,
     /// Whether the drill's client can write while the members are down.
     Writes,
+    /// Whether the drill's client writes without a pause when the leader stops.
+    InstantTakeover,
 }
 
 impl Question {
@@ -75,8 +79,8 @@ mod tests {
     use crate::logic::training::course::Course;
 
     #[test]
-    fn every_step_after_preflight_and_every_stop_has_a_short_question() {
-        let steps = Step::BOOTSTRAP.into_iter().skip(1).map(|step| (step, 0));
+    fn start_verify_and_every_stop_have_a_short_question() {
+        let steps = [(Step::Start, 0), (Step::Verify, 0)].into_iter();
         for (step, down) in steps.chain((1..=4).map(|down| (Step::Drill, down))) {
             let question = Course::built_in().prediction(step, down).unwrap();
             let text = question.text(down, 7);

@@ -302,16 +302,16 @@ impl Coordinator {
             None if needs_monitor => {
                 let stop = Cancel::default();
                 self.monitor = Some(stop.clone());
-                let interval = if self.run.leaves_a_start_to_user() {
-                    by_hand::POLL_INTERVAL
+                let starter = if self.run.leaves_a_start_to_user() {
+                    quorum_monitor::Starter::User
                 } else {
-                    quorum_monitor::POLL_INTERVAL
+                    quorum_monitor::Starter::Quorate
                 };
                 // The monitor only feeds the display, so the run can continue without it.
                 let _ = quorum_monitor::start(
                     self.config.clone(),
                     Arc::clone(connector),
-                    interval,
+                    starter,
                     stop,
                     inbox.clone(),
                 );

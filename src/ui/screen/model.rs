@@ -121,7 +121,7 @@ impl Model {
             cx.source = Source::Replay { run_ms: replay.run_ms() };
         }
         cx.dialog_count = self.dialogs.len();
-        cx.additions = Arc::new(additions::for_context(cx, pacing, lab, &pages.run));
+        cx.additions = Arc::new(additions::for_context(cx, pacing, lab, &pages.run, &pages.lab));
         repair_shell::follow_findings(cx, live, lab);
     }
 
@@ -142,7 +142,7 @@ impl Model {
     }
 
     pub(super) fn prediction_topic(&self) -> Option<Topic> {
-        predictions::topic(self, &self.lab, &self.pages.run.guided, &self.pages.lab.by_hand)
+        predictions::topic(self, &self.lab, &self.pages.run.guided, &self.pages.lab)
     }
 
     pub fn breadcrumbs(&self) -> Vec<(StepStatus, &'static str)> {

@@ -78,7 +78,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         effects.push(Effect::Send(RunCommand::RecordView(view)));
     }
     let Model { cx, pages, lab, .. } = model;
-    effects.extend(widen(additions::observe(cx, lab, &pages.run.guided, &pages.lab.by_hand)));
+    effects.extend(widen(additions::observe(cx, lab, &pages.run.guided, &pages.lab)));
     model.sync();
     effects
 }

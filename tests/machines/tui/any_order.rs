@@ -5,7 +5,7 @@ use std::{env, fs, ops::Range, path::Path};
 use quorate::{cluster::quorum, logic::script::Step};
 
 use super::{
-    by_hand::{F2, STEP_TIMEOUT_FACTOR, predict_in_menu, select},
+    by_hand::{F2, STEP_TIMEOUT_FACTOR, continue_after_verify, predict_in_menu, select},
     common_mistakes::lab_commands,
     lab_recording,
     lab_student::{
@@ -50,15 +50,13 @@ pub(crate) fn three_machines_are_set_up_by_hand_one_after_another(lab: &Lab) {
 /// Does the next step on each node of `order`, in a recorded shell, and predicts rightly.
 fn in_quorates_shells(lab: &Lab, order: impl Iterator<Item = usize>) {
     let mut setup = Setup::at_lesson(lab, University::prepare(lab));
-    setup.student.answer("PREDICT", "2");
-    setup.student.wait_until_gone("Predict first");
     setup.student.open_shell();
     setup.student.press(&format!("{F2}o{F2}"));
     setup.student.wait_for("recording");
     for node in order {
-        if let (0, done @ 1..) = (node, setup.credits[0].len()) {
+        if let (0, 3) = (node, setup.credits[0].len()) {
             setup.student.switch_to(node);
-            predict_in_menu(&mut setup.student, ["no", "all", "two"][done - 1]);
+            predict_in_menu(&mut setup.student, "2");
         }
         setup.work_in_shell(node);
     }
@@ -69,7 +67,10 @@ fn in_quorates_shells(lab: &Lab, order: impl Iterator<Item = usize>) {
     lab_recording::assert_captions_fit(&setup.university, lab.nodes().len());
     let report = setup.finish();
     assert_complete(&report);
-    assert!(report.contains("It was not masked here") && !report.contains("✗ wrong"), "{report}");
+    assert!(
+        report.contains("| Start | Can the first member") && !report.contains("✗ wrong"),
+        "{report}"
+    );
 }
 
 pub(crate) fn the_handout_in_the_students_own_terminals(lab: &Lab) {
@@ -412,7 +413,7 @@ impl<'a> Setup<'a> {
 
     /// Lets quorate check the cluster, and returns the report.
     fn finish(&mut self) -> String {
-        self.student.press(ENTER);
+        continue_after_verify(&mut self.student);
         self.student.read_table(self.lab);
         self.university.assert_serves_with_own_ca();
 

@@ -79,6 +79,13 @@ pub(super) fn switch_to(session: &mut Session, number: usize) {
     session.wait_longer(&format!("@icc-etcd-{number} "), STEP_TIMEOUT_FACTOR);
 }
 
+/// Starts the member on the machine with this number. Its command may keep waiting.
+pub(super) fn start_member(session: &mut Session, number: usize) {
+    switch_to(session, number);
+    wait_for_prompt(session);
+    session.press("systemctl daemon-reload; systemctl enable etcd; systemctl start etcd\r");
+}
+
 fn select_in_menu(session: &mut Session, label: &str) {
     session.press(F2);
     session.wait_for("Enter choose");
@@ -99,10 +106,25 @@ fn select_in_dialog(session: &mut Session, entry: &str, label: &str) {
     session.choose(DOWN, &format!("▸ {label}"));
 }
 
-pub(super) fn predict_in_menu(session: &mut Session, answer: &str) {
-    select_in_dialog(session, "Make your prediction", answer);
-    session.press("\r");
+/// Gives the answer with this number to the question of the shell's step.
+pub(super) fn predict_in_menu(session: &mut Session, number: &str) {
+    session.wait_longer("PREDICT", STEP_TIMEOUT_FACTOR);
+    session.press(F2);
+    session.answer("▸ Make your prediction", "\r");
+    session.answer("Cancel", number);
     session.wait_until_gone("Cancel");
+    session.wait_until_gone("PREDICT");
+}
+
+/// Presses Enter after Verify by hand, and answers its question if that comes first.
+pub(super) fn continue_after_verify(session: &mut Session) {
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+    if session.text().contains("make your prediction") {
+        session.press("\r");
+        session.answer("Cancel", "1");
+        session.wait_for("Press Enter to continue.");
+    }
+    session.press("\r");
 }
 
 pub(super) fn hand_over(session: &mut Session, work: &str) {
@@ -195,8 +217,11 @@ pub(super) fn wait_for_prompt(session: &mut Session) {
 pub(super) fn leave_shell(session: &mut Session) {
     session.press(F2);
     session.wait_until("the way on", 1, |screen| {
-        screen.contains("Enter continue") || screen.contains("▸ Continue")
+        screen.contains("Enter continue") || screen.contains(" Continue ")
     });
+    if !session.text().contains("Enter continue") {
+        session.choose(DOWN, "▸ Continue");
+    }
     session.press("\r");
 }
 

@@ -133,7 +133,7 @@ pub(crate) fn shown_command(screen: &str) -> Option<Vec<String>> {
 /// The goals in the checklist that have this symbol.
 fn goals(screen: &str, symbol: &str) -> Vec<String> {
     let goal = |row: &str| row.split("   ").next().unwrap_or_default().to_owned();
-    let rows = checklist_rows(screen).into_iter().filter(|row| !row.contains("As you predicted"));
+    let rows = checklist_rows(screen).into_iter().filter(|row| !row.contains("as you predicted"));
     rows.filter_map(|row| row.strip_prefix(symbol)).map(goal).collect()
 }
 

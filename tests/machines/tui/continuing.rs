@@ -62,8 +62,7 @@ fn wait_for_checklist(session: &mut Session, title: &str) {
         screen.contains(title) && shown_command(screen).is_some() && is_at_prompt(screen)
     });
     if session.text().contains("PREDICT") {
-        predict_in_menu(session, "");
-        session.wait_until_gone("PREDICT");
+        predict_in_menu(session, "1");
     }
 }
 
@@ -130,7 +129,8 @@ pub(crate) fn a_student_quits_at_every_step_and_the_selected_choices_forfeit_not
     session.close();
     let report = lab.quorate(&["report"]).assert_exit(0).stdout.clone();
     let missing = report.lines().find(|row| row.starts_with("| missing |")).expect("exercises");
-    assert!(!missing.contains("by hand") && !missing.contains("prediction"), "{report}");
+    // The third prediction is the drill's.
+    assert!(!missing.contains("by hand") && missing.contains("1 of 3 predictions"), "{report}");
     assert_eq!(report.matches("with a slash in front").count(), 1, "{report}");
     assert_eq!(report.matches("| icc-etcd-1 | Configure | ").count(), 1, "{report}");
 }

@@ -67,7 +67,9 @@ fn do_greeting(session: &mut Session) -> String {
 }
 
 pub(crate) fn every_check_fails_before_its_solution_and_passes_after_it(lab: &Lab) {
-    let tested = test_course(lab, &new_course(lab, &[]), &["--machines", "3"]);
+    let questions = include_str!("../../fixtures/0.6/lab/course/predictions.toml");
+    let course = new_course(lab, &[("predictions.toml", questions)]);
+    let tested = test_course(lab, &course, &["--machines", "3"]);
     println!("{}", tested.output());
     tested.assert_exit(0).assert_prints("✓ predictions: after start, the script answers \"two\"");
     for exercise in &Course::built_in().exercises {
@@ -158,7 +160,6 @@ pub(crate) fn disposable_machines_host_a_course_until_they_are_other_machines(la
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     session.answer("▸ Next: Certificates", "\r");
-    session.wait_longer("PREDICT", STEP_TIMEOUT_FACTOR);
     open_shell(&mut session);
     wait_until("the files are supplied", || {
         lab.try_run_on("icc-etcd-1", "test -e /root/kubernetes-key.pem\n").status.success()

@@ -1,12 +1,8 @@
-//! The checks of tutorials and predictions, without the screen: what they print after a wrong way.
+//! The checks of tutorials, without the screen: what they print after a wrong way.
 
 use quorate::logic::{
-    script::{Step, quote},
-    training::{
-        course::Course,
-        exercise::Placeholders,
-        predictions::{Source, script},
-    },
+    script::quote,
+    training::{course::Course, exercise::Placeholders},
 };
 
 use super::exercises::cluster_in;
@@ -141,25 +137,5 @@ pub(crate) fn a_tutorials_check_names_a_wrong_way_and_passes_after_the_right_one
         }
         let cleanup = tutorial.cleanup_script(&cluster, member);
         assert!(cleanup.is_none_or(|script| run(&script.text).status.success()));
-    }
-}
-
-pub(crate) fn the_prediction_of_install_sees_an_etcd_that_has_run_and_was_stopped(lab: &Lab) {
-    let question = Course::built_in().prediction(Step::Install, 0).expect("a question");
-    let Source::Script(text) = &question.source else { panic!("{question:?}") };
-    let install = "apt-get update; apt-get install -y etcd-server";
-    for (node, commands, expected) in [
-        (NODE, format!("systemctl mask etcd; {install}"), "no\nsystemd calls it inactive"),
-        (
-            "icc-etcd-2",
-            format!("{install}; systemctl mask --now etcd"),
-            "yes\nIts journal shows that it ran",
-        ),
-    ] {
-        lab.run_on(
-            node,
-            &format!("install -D /root/ca.pem /etc/etcd/ca.pem; {{ {commands}; }} </dev/null\n"),
-        );
-        assert_eq!(lab.run_on(node, &script(text, 3).text), expected);
     }
 }

@@ -3,7 +3,7 @@
 use quorate::logic::script::Step;
 
 use super::{
-    by_hand::{STEP_TIMEOUT_FACTOR, open_next_step, run_step},
+    by_hand::{STEP_TIMEOUT_FACTOR, continue_after_verify, open_next_step, run_step},
     checklist::rows,
     common_mistakes::lab_commands,
     lab_student::{SIZE, assert_mistakes, list_command, report, settings_command},
@@ -85,7 +85,7 @@ pub(crate) fn after_an_earlier_attempt_guided_mode_waits_at_the_first_lesson(lab
     session.answer_each(&[("▸ Cancel", DOWN), ("▸ Change them", ENTER)]);
 
     open_next_step(&mut session, "Certificates");
-    session.wait_for("PREDICT");
+    session.wait_for("Do it by hand");
     lab.run_on_all("! pgrep -x etcd && test ! -e /etc/etcd/ca.pem\n");
 
     let mut student = session;
@@ -159,7 +159,7 @@ fn verify(student: &mut Session, lab: &Lab) {
 
     student.wait_for_prose("All done.");
     assert!(!student.text().contains("cannot find"), "{}", student.text());
-    student.press(ENTER);
+    continue_after_verify(student);
 }
 
 /// Replaces the text that the screen shows as wrong with the one below it.

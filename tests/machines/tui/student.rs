@@ -7,7 +7,7 @@ use tempfile::TempDir;
 use super::{
     by_hand::{
         STEP_TIMEOUT_FACTOR, copy_certificates_with_f3, hand_over, leave_shell, open_shell,
-        predict_in_menu, run_step, start_guided, wait_for_step,
+        predict_in_menu, run_step, start_guided, start_member, wait_for_step,
     },
     checklist::{ETCDCTL, follow_checklist},
     guided::{LOSE_DATA, backup_path, inspector, open, rejoin_by_hand, restore_by_hand},
@@ -29,12 +29,12 @@ fn predict(session: &mut Session, question: &str, (key, answer): (&str, &str)) {
     session.wait_for(&format!("▸ {answer} "));
 }
 
-/// Answers the question in the shell's menu, lets quorate do the step, and awaits the verdict.
-fn run_predicted_step(session: &mut Session, answer: &str, verdict: &str, next: &str) {
-    predict_in_menu(session, answer);
-    session.wait_until_gone("PREDICT");
-    run_step(session, next);
-    session.wait_longer(verdict, STEP_TIMEOUT_FACTOR);
+/// The leader according to etcdctl.
+fn leader(lab: &Lab) -> String {
+    let leads = |node: &String| {
+        lab.run_on(node, &format!("{ETCDCTL}ctl endpoint status\n")).contains(", true, ")
+    };
+    ["icc-etcd-1", "icc-etcd-2"].map(str::to_owned).into_iter().find(leads).expect("a leader")
 }
 
 fn build_machines(lab: &Lab, state: &TempDir) -> Session {
@@ -57,24 +57,27 @@ fn build_machines(lab: &Lab, state: &TempDir) -> Session {
 pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name(lab: &Lab) {
     let state = TempDir::new().expect("a folder");
     let mut session = build_machines(lab, &state);
-    predict(&mut session, "read the private key?", ("2", "no"));
     open_shell(&mut session);
     copy_certificates_with_f3(&mut session);
-    session.wait_longer("As you predicted: no. The key is -r", STEP_TIMEOUT_FACTOR);
-    for (answer, verdict, next) in [
-        ("yes", "it is no. systemd calls it inactive", "Configure"),
-        ("all", "all. ETCD_INITIAL_CLUSTER names 3", "Start"),
-        ("one", "it is two. etcd listens on 2379 and 2380", "Verify"),
-    ] {
-        run_predicted_step(&mut session, answer, verdict, next);
-    }
-    predict_in_menu(&mut session, "yes");
+    run_step(&mut session, "Configure");
+    run_step(&mut session, "Start");
+
+    predict_in_menu(&mut session, "1");
+    start_member(&mut session, 1);
+    session.wait_longer("the others? ! No; you predicted yes.", STEP_TIMEOUT_FACTOR);
+    session.wait_for("One of three is up.");
+    start_member(&mut session, 2);
+    session.wait_longer("Two of three are up: a quorum. They elected", STEP_TIMEOUT_FACTOR);
+    session.wait_for(&format!("They elected {}.", leader(lab)));
+    run_step(&mut session, "Verify");
+
+    predict_in_menu(&mut session, "1");
     hand_over(&mut session, "Do the rest");
-    session.wait_longer("As you predicted: yes.", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("✓ Yes, as you predicted.", STEP_TIMEOUT_FACTOR);
     session.answer("Enter drill", "\r");
-    predict(&mut session, "The leader stops.", ("1", "yes"));
+    predict(&mut session, "The leader stops.", ("2", "no"));
     session.press("\r");
-    session.wait_longer("took over, and writes work", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("at once? ✓ No, as you predicted.", STEP_TIMEOUT_FACTOR);
     session.press(ESC);
     session.wait_longer("▸ Back to the cluster", STEP_TIMEOUT_FACTOR);
     session.press("\r");
@@ -86,8 +89,8 @@ pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name
     let report = String::from_utf8(output.expect("quorate starts").stdout).expect("UTF-8");
     for text in [
         "| student | Zoë O'Neil |",
-        "| 1 step, in ",
-        "| 4 right, 2 wrong | 4 times |",
+        "| 3 steps, in ",
+        "| 2 right, 1 wrong | 4 times |",
         "typed with F3",
     ] {
         assert!(report.contains(text), "{text}\n{report}");
@@ -102,19 +105,17 @@ pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name
     lab.quorate(&["report", "--verify", &file]).assert_exit(1);
 }
 
-/// Reaches the first pause of Start, with three predictions, one step by hand, and one mistake.
+/// Reaches the first pause of Start, with one step by hand, and one mistake.
 fn begin_lab(lab: &Lab) -> Session {
     let mut session = start_guided(lab, lab.state(), (80, 24));
-    predict(&mut session, "read the private key?", ("2", "no"));
     session.wait_for("The lab requires this step by hand.");
     open_shell(&mut session);
     session.wait_longer("mkdir -p", STEP_TIMEOUT_FACTOR);
     session.press("mkdir /etc/etcd; install -m 0644 kubernetes-key.pem /etc/etcd/\r");
     session.wait_longer("✓ /etc/etcd exists", STEP_TIMEOUT_FACTOR);
     follow_checklist(&mut session, "icc-etcd-1", &inspector(lab));
-    session.wait_longer("no. The key is", STEP_TIMEOUT_FACTOR);
-    run_predicted_step(&mut session, "no", "no. systemd calls it", "Configure");
-    run_predicted_step(&mut session, "all", "all. ETCD_INITIAL_CLUSTER", "Start");
+    run_step(&mut session, "Configure");
+    run_step(&mut session, "Start");
     session
 }
 
@@ -126,11 +127,11 @@ pub(crate) fn the_screen_and_the_report_count_the_work_of_all_visits(lab: &Lab) 
     session.press("\r");
     wait_for_step(&mut session, "Start");
     run_step(&mut session, "Verify");
-    predict_in_menu(&mut session, "yes");
+    predict_in_menu(&mut session, "1");
     follow_checklist(&mut session, "icc-etcd-1", &inspect);
     session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
     leave_shell(&mut session);
-    session.wait_longer("As you predicted: yes.", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("✓ Yes, as you predicted.", STEP_TIMEOUT_FACTOR);
     session.close();
 
     lab.run_on("icc-etcd-3", LOSE_DATA);
@@ -158,8 +159,8 @@ fn assert_report_counts_all_visits(lab: &Lab) {
         report.lines().filter(|line| parts.iter().all(|part| line.contains(part))).count()
     };
     for (parts, expected) in [
-        (&["| 2 steps, in ", "; a rejoin; a restore | 4 right, 1 skipped |"][..], 1),
-        (&["| Install | Will etcd be running"], 1),
+        (&["| 2 steps, in ", "; a rejoin; a restore | 1 right, 1 skipped |"][..], 1),
+        (&["| Start | Can the first member"], 1),
         (&["| icc-etcd-3 | by quorate", "**by you in a rejoin**"], 1),
         (&["old entry", "**done by you on icc-etcd-1**"], 1),
         (&["as a learner", "**done by you on icc-etcd-1 and icc-etcd-3**"], 1),
@@ -167,7 +168,7 @@ fn assert_report_counts_all_visits(lab: &Lab) {
         (&["| icc-etcd-1 | Certificates | "], 1),
         (&["| restored |"], 3),
         (&["| rejoined |"], 0),
-        (&["| missing | Install by hand; ", "; 1 of 5 predictions; "], 1),
+        (&["| missing | Install by hand; ", "; 2 of 3 predictions; "], 1),
         (&["steps=2 procedures=2 ", "mistakes=1 "], 1),
     ] {
         assert_eq!(rows(parts), expected, "{parts:?}\n{report}");

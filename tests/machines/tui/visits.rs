@@ -6,8 +6,8 @@ use quorate::logic::training::course::Course;
 
 use super::{
     by_hand::{
-        F2, STEP_TIMEOUT_FACTOR, answer_if_asked, hand_over, predict_in_menu,
-        press_enter_and_confirm, run_step, select, wait_for_step,
+        F2, STEP_TIMEOUT_FACTOR, hand_over, predict_in_menu, press_enter_and_confirm, run_step,
+        select, wait_for_step,
     },
     exercises::{leave_shell, open_known, open_page, select_entry, shell_node},
     guided::{choose_guided, open},
@@ -35,13 +35,6 @@ fn take(session: &mut Session, choice: &str) {
     press_enter_and_confirm(session);
 }
 
-/// Opens the next step, and answers its question.
-fn predict(session: &mut Session, step: &str) {
-    take(session, &format!("Next: {step}"));
-    wait(session, "Predict first");
-    answer_if_asked(session);
-}
-
 /// Returns the farewell.
 fn quit(mut session: Session, keys: &str) -> String {
     session.press(keys);
@@ -62,15 +55,14 @@ fn set_up_with_breaks(
 ) -> Session {
     let mut session = visit();
     choose_guided(&mut session);
-    predict(&mut session, "Certificates");
+    take(&mut session, "Next: Certificates");
     take(&mut session, "Let quorate do it");
-    predict(&mut session, "Install");
+    take(&mut session, "Next: Install");
     take(&mut session, "Do it by hand");
     wait(&mut session, "systemctl mask");
     lab.run_on(NODE, &format!("{INSTALL}systemctl stop etcd\n"));
     wait_for_step(&mut session, "Configure");
     run_step(&mut session, "Configure");
-    predict_in_menu(&mut session, "one");
     quit(session, &format!("{F2}q"));
 
     lab.run_on(NODE, "systemctl restart etcd\n");
@@ -84,9 +76,9 @@ fn set_up_with_breaks(
     lab.run_on(NODE, "systemctl stop etcd\n");
     wait_for_step(&mut session, "Configure");
     run_step(&mut session, "Start");
-    predict_in_menu(&mut session, "one");
+    predict_in_menu(&mut session, "2");
     run_step(&mut session, "Verify");
-    predict_in_menu(&mut session, "yes");
+    predict_in_menu(&mut session, "1");
     hand_over(&mut session, "Do the rest");
     wait(&mut session, "Your cluster is up.");
     session
@@ -109,7 +101,7 @@ pub(crate) fn a_lab_outlasts_breaks_and_a_repair_and_starts_over_on_bare_machine
     // The menu gains this entry when the run has ended.
     wait(&mut session, "▸ Drill");
     open_page(&mut session);
-    wait(&mut session, "5 answered");
+    wait(&mut session, "2 answered");
     start_exercise(&mut session, "A member fails after a restart");
     wait(&mut session, "Find out what is wrong");
     quit(session, "q");
@@ -134,7 +126,7 @@ pub(crate) fn a_lab_outlasts_breaks_and_a_repair_and_starts_over_on_bare_machine
     wait(&mut session, "type practice");
     session.press("practice\r");
     choose_guided(&mut session);
-    predict(&mut session, "Certificates");
+    take(&mut session, "Next: Certificates");
     take(&mut session, "Do it by hand");
     wait_until("the files are back", || {
         lab.try_run_on(NODE, "cd; ls ca.pem kubernetes.pem kubernetes-key.pem\n").status.success()
@@ -183,10 +175,10 @@ pub(crate) fn a_lab_on_own_machines_has_predictions_and_the_harmless_exercises(l
     let text = format!("used_for = \"lab\"\n{}", text.replace("\"root\"", "\"stud\""));
     fs::write(file, &text).expect("written");
 
-    // The seventh question is about a stop that costs three members their quorum.
+    // The fourth question is about a stop that costs three members their quorum.
     let course = lab.state().join("course").display().to_string();
     lab.quorate(&["course", "new", &course]).assert_exit(0);
-    fs::write(format!("{course}/course.toml"), "title = 'Ops'\n[required]\npredictions = 7\n")
+    fs::write(format!("{course}/course.toml"), "title = 'Ops'\n[required]\npredictions = 4\n")
         .expect("written");
 
     let visit = || open(lab, &["up", file, "--course", &course]);
@@ -210,7 +202,7 @@ pub(crate) fn a_lab_on_own_machines_has_predictions_and_the_harmless_exercises(l
     session.press("1");
     wait(&mut session, "▸ yes");
     session.pick(RIGHT, "Stop");
-    wait(&mut session, "As you predicted");
+    wait(&mut session, "you predicted");
     session.close();
     lab.run_on_all("systemctl start etcd\n");
 

@@ -9,7 +9,10 @@ use std::{
 use quorate::logic::training::drill::RESTART_AFTER_SECS;
 
 use super::{
-    by_hand::{F2, copy_certificates_with_f3, switch_to, wait_for_step},
+    by_hand::{
+        F2, STEP_TIMEOUT_FACTOR, copy_certificates_with_f3, hand_over, predict_in_menu, run_step,
+        start_member, switch_to, wait_for_step,
+    },
     checklist::{is_at_prompt, type_next_command},
 };
 use crate::support::{
@@ -36,12 +39,29 @@ fn build_machines(reader: &mut Reader, name: Option<&str>) {
     reader.session.wait_for("Enter guided");
 }
 
+/// quorate prepares all machines, and the student starts members until they elect a leader.
+fn start_three_members(reader: &mut Reader) {
+    for next in ["Install", "Configure", "Start"] {
+        run_step(&mut reader.session, next);
+    }
+    switch_to(&mut reader.session, 1);
+    reader.draw("lab-predict.svg", "without the others?");
+    predict_in_menu(&mut reader.session, "2");
+
+    for (number, result) in
+        [(1, "✓ No, as you predicted."), (2, "Two of five are up."), (3, "They elected icc-etcd-")]
+    {
+        start_member(&mut reader.session, number);
+        reader.session.wait_longer(result, STEP_TIMEOUT_FACTOR);
+    }
+}
+
 fn stop_the_leader(reader: &mut Reader) {
     reader.session.wait_for(IS_UP);
     reader.choose(RIGHT, "Drill");
-    reader.session.answer("The leader stops.", "1");
+    reader.session.answer("The leader stops.", "2");
     reader.session.answer("▸ Stop ", "\r");
-    reader.session.wait_for("took over, and writes work");
+    reader.session.wait_for("at once? ✓ No, as you predicted.");
 }
 
 /// The student reads for `pause` before each choice.
@@ -111,13 +131,9 @@ fn do_the_first_lab(lab: &Lab, pause: Duration) {
     reader.draw("lab-plan.svg", "in six steps");
     reader.choose(RIGHT, "Guided, step by step");
     reader.choose(RIGHT, "Next: Certificates");
-    reader.draw("lab-predict.svg", "read the private key?");
-    reader.session.press("2");
-    reader.session.wait_for("▸ no ");
     reader.choose(RIGHT, "Do it by hand");
     reader.session.wait_for(":~#");
     copy_certificates_with_f3(&mut reader.session);
-    reader.session.wait_for("As you predicted");
     switch_to(&mut reader.session, 2);
     wait_for_step(&mut reader.session, "Certificates");
     type_next_command(&mut reader.session);
@@ -126,13 +142,13 @@ fn do_the_first_lab(lab: &Lab, pause: Duration) {
     reader.draw("lab-by-hand.svg", "✓ ca.pem copied");
     reader.session.press(F2);
     reader.draw("lab-menu.svg", "Back to the shell");
-    reader.choose(DOWN, "Let quorate take over");
-    reader.choose(DOWN, "Do the rest");
-    reader.session.answer("Skip required work?", "y\r");
+    reader.session.press(F2);
+    start_three_members(&mut reader);
+    hand_over(&mut reader.session, "Do the rest");
     reader.session.wait_for(IS_UP);
     reader.draw("lab-cluster.svg", "Details");
     stop_the_leader(&mut reader);
-    reader.draw("lab-drill.svg", "took over");
+    reader.draw("lab-drill.svg", "as you predicted");
     lose_the_quorum(&mut reader, pause);
     end_the_drill_and_quit(&mut reader);
 

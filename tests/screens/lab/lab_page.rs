@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
 use quorate::{
     logic::{
-        record::{By, Event, Record, StepOutcome, guidance::ManualMode},
+        record::{By, Event, Observation, Record, StepOutcome, guidance::ManualMode},
         script::{Step, TaskId, TaskPlan},
         training::course::Course,
     },
@@ -15,7 +15,7 @@ use quorate::{
     },
 };
 
-use super::by_hand::member;
+use super::{by_hand::member, predictions::copied_course};
 use crate::{HEALTHY, draw, model_at, select_entry, shared::snapshots::assert_snapshot, ui_text};
 
 const STEPS: [Step; 4] = [Step::Certificates, Step::Install, Step::Configure, Step::Start];
@@ -185,6 +185,8 @@ fn before_third_start() -> Model {
     for (number, passed) in [(1, 2), (2, 2), (3, 1)] {
         check(&mut model, number, Step::Start, passed);
     }
+    receive(&mut model, Event::NoCluster);
+    (1..=2).for_each(|number| see_member(&mut model, number, false));
     assert_shows(&model, "Next: Ctrl-Y 3 opens icc-etcd-3.", true);
 
     switch_to(&mut model, '3');
@@ -196,11 +198,66 @@ fn before_third_start() -> Model {
     model
 }
 
-/// The first node has reached Install, whose question is open.
+/// The first node has reached Start, whose question is open.
 fn asked() -> Model {
     let mut model = in_shell();
     model.capabilities.refresh = true;
-    finish(&mut model, 1, 1);
+    finish(&mut model, 1, 3);
+    model
+}
+
+/// A lab with a question before every step.
+fn with_copied_course(mut model: Model) -> Model {
+    model.inputs_mut().course = copied_course();
+    model.capabilities.refresh = true;
+    model
+}
+
+fn predict(model: &mut Model, digit: char) {
+    for key in [KeyCode::F(2), KeyCode::Enter, KeyCode::Char(digit)] {
+        press(model, key);
+    }
+}
+
+/// The engine polls once more, after this many seconds.
+fn wait(model: &mut Model, seconds: u64) {
+    let poll = Event::Watched { node: member(5), step: Step::Certificates, mistakes: None };
+    send(model, Msg::Run(Box::new(Record::new(model.run.ms + seconds * 1000, poll))));
+}
+
+fn see_member(model: &mut Model, number: usize, decided: bool) {
+    let what = Observation::Quorum { node: member(number), answers: true, decided };
+    receive(model, Event::Seen { what });
+}
+
+fn start_member(model: &mut Model, number: usize) {
+    check(model, number, Step::Start, 2);
+    see_member(model, number, false);
+}
+
+/// The student has predicted wrongly, and started the first member.
+fn first_member_waits() -> Model {
+    let mut model = asked();
+    predict(&mut model, '1');
+    start_member(&mut model, 1);
+    wait(&mut model, 4);
+    model
+}
+
+fn elected() -> Model {
+    let mut model = before_third_start();
+    start_member(&mut model, 3);
+    let leader = model.run.nodes[1].plan.id;
+    for number in 1..=3 {
+        see_member(&mut model, number, true);
+        let (node, id) = (member(number), model.run.nodes[number - 1].plan.id);
+        let what = Observation::Elected { node: node.clone(), id, leader, term: 4 };
+        receive(&mut model, Event::Seen { what });
+
+        check(&mut model, number, Step::Start, 3);
+        let (step, outcome) = (Step::Start, StepOutcome::Done);
+        receive(&mut model, Event::StepEnded { node, step, outcome, took_ms: 1, by: By::User });
+    }
     model
 }
 
@@ -218,6 +275,8 @@ pub(crate) fn states() -> Vec<Model> {
         before_third_start(),
         asked(),
         with_key(asked(), KeyCode::F(2)),
+        first_member_waits(),
+        elected(),
         with_key(in_shell(), KeyCode::PageUp),
         editing,
         ended,
@@ -226,7 +285,9 @@ pub(crate) fn states() -> Vec<Model> {
 
 #[test]
 fn the_page_shows_every_nodes_progress_and_the_selected_nodes_checklist() {
-    for (name, mut model) in ["start", "question", "menu"].into_iter().zip(states()) {
+    for (name, mut model) in
+        ["start", "question", "menu", "verdict", "elected"].into_iter().zip(states())
+    {
         for (width, height) in [(80, 24), (120, 36)] {
             send(&mut model, Msg::Resized(width, height));
             let (name, screen) =
@@ -350,11 +411,112 @@ fn the_grid_marks_a_mistake_and_another_node_names_it() {
 }
 
 #[test]
-fn a_number_selects_an_answer_but_no_work_for_quorate() {
+fn the_page_counts_the_members_and_names_the_leader_that_they_report() {
+    let mut model = first_member_waits();
+    assert_shows(&model, "One of five is up.", true);
+    for number in [2, 3] {
+        finish(&mut model, number, 3);
+        start_member(&mut model, number);
+    }
+    assert_shows(&model, "up: a quorum", false);
+    (1..=3).for_each(|number| see_member(&mut model, number, true));
+    assert_shows(&model, "Three of five are up: a quorum.", true);
+    assert_shows(&model, "elected", false);
+
+    // The student may take long over the fourth machine.
+    let mut model = elected();
+    wait(&mut model, 600);
+    assert_shows(&model, "Three of five are up: a quorum. They elected icc-etcd-2.", true);
+}
+
+#[test]
+fn the_count_and_the_picture_wait_for_the_answer_or_the_first_start() {
+    let ways: [fn(&mut Model); 2] = [|model| predict(model, '2'), |model| start_member(model, 1)];
+    for way in ways {
+        let mut model = asked();
+        send(&mut model, Msg::Resized(120, 36));
+        let screen = |model: &Model| draw(model, 120, 36).backend().to_string();
+        let counts =
+            |model: &Model| ["quorum", "╭ Cluster"].map(|text| screen(model).contains(text));
+        assert_eq!(counts(&model), [false; 2], "{}", screen(&model));
+        way(&mut model);
+        assert_eq!(counts(&model), [true; 2], "{}", screen(&model));
+        assert_shows(&model, "PREDICT", false);
+    }
+}
+
+#[test]
+fn the_first_member_is_judged_only_after_it_had_time_for_an_election() {
     let mut model = asked();
-    choose(&mut model, "Make your prediction");
-    press(&mut model, KeyCode::Char('2'));
-    assert_shows(&model, "▸ no", true);
+    predict(&mut model, '2');
+    start_member(&mut model, 1);
+    wait(&mut model, 2);
+    assert_shows(&model, "you predicted", false);
+    wait(&mut model, 2);
+    assert_shows(&model, "without the others? ✓ No, as you predicted.", true);
+}
+
+/// Lets all five members finish Start.
+fn reach_verify(model: &mut Model) {
+    for number in 1..=5 {
+        finish(model, number, 3);
+    }
+    for node in (1..=5).map(member) {
+        let (step, outcome) = (Step::Start, StepOutcome::Done);
+        receive(model, Event::StepEnded { node, step, outcome, took_ms: 1, by: By::User });
+    }
+}
+
+#[test]
+fn a_verdict_can_be_read_before_the_next_question_takes_its_place() {
+    let mut model = first_member_waits();
+    press(&mut model, KeyCode::Enter);
+    reach_verify(&mut model);
+    for (verdict, question) in [(true, false), (false, true)] {
+        assert_shows(&model, "you predicted", verdict);
+        assert_shows(&model, "PREDICT", question);
+        wait(&mut model, 9);
+    }
+}
+
+#[test]
+fn enter_after_verify_opens_its_question_and_continues_once_that_is_answered() {
+    let mut model = asked();
+    reach_verify(&mut model);
+    let task = TaskId::new(Step::Verify, "written");
+    receive(
+        &mut model,
+        Event::Probed { node: member(1), task, passed: true, differences: Vec::new() },
+    );
+    assert_shows(&model, "All done. Press Enter to make your prediction.", true);
+    assert_eq!(handed_over(&press(&mut model, KeyCode::Enter)), None);
+
+    press(&mut model, KeyCode::Char('1'));
+    assert_shows(&model, "All done. Press Enter to continue.", true);
+    press(&mut model, KeyCode::Enter);
+    assert_ne!(model.page, PageId::ByHand);
+}
+
+#[test]
+fn leaving_the_shell_says_so_if_that_ends_a_recording() {
+    for is_recording in [true, false] {
+        let mut model = in_shell();
+        if is_recording {
+            for key in [KeyCode::F(2), KeyCode::Char('o'), KeyCode::F(2)] {
+                press(&mut model, key);
+            }
+        }
+        choose(&mut model, "Back to the guided steps");
+        assert_shows(&model, "The recording has ended.", is_recording);
+    }
+}
+
+#[test]
+fn a_number_gives_an_answer_but_selects_no_work_for_quorate() {
+    let mut model = asked();
+    predict(&mut model, '2');
+    assert_eq!(model.run.predictions.all()[0].predicted.as_deref(), Some("no"));
+    assert!(model.shell_has_focus());
 
     let mut model = asked();
     choose(&mut model, "Let quorate take over");
@@ -387,12 +549,13 @@ fn a_student_returns_to_the_guided_steps_and_finds_the_shell_again() {
 #[test]
 fn a_question_takes_no_digit_and_it_and_its_lesson_come_once() {
     let lesson = quorate::logic::training::lesson::lesson(Step::Install).headline;
-    let mut model = asked();
+    let mut model = with_copied_course(in_shell());
+    finish(&mut model, 1, 1);
     assert!(input(&press(&mut model, KeyCode::Char('1')), 1).is_some());
-    assert_shows(&model, "if you mask it", true);
+    assert_shows(&model, "once it is installed?", true);
     assert_shows(&model, lesson, false);
 
-    choose_in_dialog(&mut model, "Make your prediction", "no");
+    predict(&mut model, '2');
     assert_shows(&model, lesson, true);
     assert!(input(&press(&mut model, KeyCode::Enter), 1).is_some());
 
@@ -405,8 +568,7 @@ fn a_question_takes_no_digit_and_it_and_its_lesson_come_once() {
 
 #[test]
 fn a_question_about_a_step_of_an_earlier_visit_is_not_judged_again() {
-    let mut model = in_shell();
-    model.capabilities.refresh = true;
+    let mut model = with_copied_course(in_shell());
     Arc::make_mut(&mut model.lab.earlier).finished.insert((member(2), Step::Install));
     model.sync();
     finish(&mut model, 1, 1);
@@ -448,14 +610,7 @@ fn an_editor_or_a_pager_gets_the_room_and_the_page_keys() {
 fn the_shell_of_verify_has_the_whole_width() {
     let mut model = in_shell();
     send(&mut model, Msg::Resized(120, 36));
-    for number in 1..=5 {
-        finish(&mut model, number, 3);
-        let (step, outcome) = (Step::Start, StepOutcome::Done);
-        receive(
-            &mut model,
-            Event::StepEnded { node: member(number), step, outcome, took_ms: 1, by: By::User },
-        );
-    }
+    reach_verify(&mut model);
     assert_eq!(model.pages.lab.by_hand.shell.terminal.screen().size().1, 116);
 }
 
@@ -514,7 +669,7 @@ fn no_entry_moves_while_the_menu_is_open() {
     let mut model = with_key(in_shell(), KeyCode::F(2));
     let before = model.outline().controls;
     model.capabilities.refresh = true;
-    finish(&mut model, 1, 1);
+    finish(&mut model, 1, 3);
     assert!(model.outline().controls.starts_with(&before));
     assert_shows(&model, "Make your prediction", true);
 }

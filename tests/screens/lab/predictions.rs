@@ -1,13 +1,16 @@
 //! Predict first: the questions, the cluster's answers, and what the log keeps of them.
 
-use std::sync::Arc;
+use std::{path::Path, sync::Arc};
 
 use crossterm::event::KeyCode;
 use quorate::{
     logic::{
         record::{Event, Record, drill::DrillEvent},
+        run_view::lab_work::LabWork,
         script::Step,
+        training::course::Course,
     },
+    runtime::history::runs,
     ui::{
         export::{
             frames::{RenderOptions, render_still},
@@ -15,7 +18,7 @@ use quorate::{
         },
         screen::{
             Context, Effect, Job, JobError, Model, Msg, PageId, RunCommand, RunMode,
-            lab::{LabJob, LabResult},
+            lab::{LabJob, LabResult, pages::drill::Drill},
             update,
         },
     },
@@ -24,6 +27,16 @@ use ratatui::buffer::Cell;
 
 use super::drill::DRILL;
 use crate::{HEALTHY, draw, shared::snapshots::assert_snapshot, snapshot, ui_text};
+
+/// A teacher's copy of the built-in course of 0.6, which has a script before every step.
+pub(super) fn copied_course() -> &'static Course {
+    let questions = include_str!("../../fixtures/0.6/lab/course/predictions.toml");
+    let files = Course::built_in()
+        .files
+        .iter()
+        .map(|(path, text)| (path, if path == "predictions.toml" { questions } else { text }));
+    Course::parse(files.collect()).expect("a course")
+}
 
 /// A screen with the engine's part: what the screen records goes into the log, and comes back.
 struct Lab {
@@ -42,9 +55,20 @@ impl Lab {
         Self { model, future: future.collect(), log: Vec::new(), scripts: Vec::new() }
     }
 
-    /// A guided setup, before its Certificates step.
+    /// A guided setup with the built-in course, before its Start step.
+    fn before_start(earlier: LabWork) -> Self {
+        let mut lab = Self::new(HEALTHY, RunMode::Practice);
+        lab.model.lab.earlier = Arc::new(earlier);
+        lab.play_until(|event| *event == Event::Ready);
+        lab.model.page = PageId::Guided;
+        lab.show(Step::Start);
+        lab
+    }
+
+    /// A guided setup with a teacher's course, before its Certificates step.
     fn guided(mode: RunMode) -> Self {
         let mut lab = Self::new(HEALTHY, mode);
+        lab.model.inputs_mut().course = copied_course();
         lab.play_until(|event| *event == Event::Ready);
         lab.model.page = PageId::Guided;
         lab.show(Step::Certificates);
@@ -122,9 +146,9 @@ impl Lab {
 #[test]
 fn the_node_decides_whether_a_prediction_is_right() {
     for (output, verdict, result) in [
-        (Ok("no\nThe key is private\n"), "✓ As you predicted: no. The key is private.", "1 right"),
-        (Ok("yes\nThe key is public\n"), "! You predicted no; it is yes.", "1 wrong"),
-        (Ok("maybe\nWho knows\n"), "? Your prediction counts", "1 not observed"),
+        (Ok("no\nThe key is private\n"), "✓ No, as you predicted.", "1 right"),
+        (Ok("yes\nThe key is public\n"), "! Yes; you predicted no.", "1 wrong"),
+        (Ok("maybe\nWho knows\n"), "· It counts, but is not graded.", "1 not observed"),
         (Err("no route"), "The check failed: no route.", "1 not observed"),
     ] {
         let mut lab = Lab::guided(RunMode::Practice);
@@ -136,6 +160,7 @@ fn the_node_decides_whether_a_prediction_is_right() {
         lab.end_step(Step::Certificates);
         lab.answer_script(output);
         lab.assert_shows(verdict);
+        lab.assert_shows("read the private key?");
         assert_eq!(ui_text(&lab.model).contains("impersonate"), result != "1 right");
         assert!(lab.report().contains(&format!("| {result} |")), "{}", lab.report());
     }
@@ -162,16 +187,55 @@ fn a_node_that_has_moved_on_gives_no_answer() {
 
 #[test]
 fn the_first_answer_stays_even_if_the_machines_are_still_bare() {
-    let mut first = Lab::guided(RunMode::Practice);
+    let mut first = Lab::before_start(LabWork::default());
     first.press('1');
-    let mut next = Lab::new(HEALTHY, RunMode::Practice);
-    next.model.lab.earlier = Arc::new(first.model.lab_work());
-    next.model.sync();
-    next.play_until(|event| *event == Event::Ready);
-    next.model.page = PageId::Guided;
-    next.show(Step::Certificates);
+    let mut next = Lab::before_start(first.model.lab_work());
     next.press('2');
     next.assert_shows("▸ yes");
+}
+
+#[test]
+fn an_earlier_answer_to_another_question_about_the_step_is_not_reused() {
+    let mut earlier = LabWork::default();
+    earlier.first_answers.insert((Step::Start, "Will it listen?".to_owned()), "yes".to_owned());
+    Lab::before_start(earlier).assert_shows("1 yes  2 no");
+}
+
+#[test]
+fn an_unfinished_lab_that_required_five_predictions_is_completed_with_todays_questions() {
+    let sample = "tests/fixtures/0.9/unfinished-lab/state/runs/practice/20270107T211626Z.ndjson";
+    let sample = Path::new(env!("CARGO_MANIFEST_DIR")).join(sample);
+    let first = runs::newest_first(&sample).next().expect("a run");
+    let mut log = first.events.clone();
+    let report = |log: &[Record]| report::markdown(log, report::Detail::Summary);
+    assert!(report(&log).contains("4 of 5 predictions"), "{}", report(&log));
+
+    // The next visit logs today's course, and finds the machines in use.
+    let mut lab = Lab::before_start(LabWork::of([&first.state]));
+    lab.press('2');
+    lab.end_step(Step::Start);
+    lab.show(Step::Verify);
+    let mut visit = log[0].clone();
+    let Event::RunStarted(started) = &mut visit.event else { panic!("{visit:?}") };
+    started.course = Some(Course::built_in().syllabus.clone());
+    log.push(visit);
+    let with_answers = |lab: &Lab| {
+        let answers = lab.log.iter().filter(|record| matches!(record.event, Event::Prediction(_)));
+        report(&log.iter().chain(answers).cloned().collect::<Vec<_>>())
+    };
+    assert!(with_answers(&lab).contains("1 of 3 predictions"), "{}", with_answers(&lab));
+
+    lab.press('1');
+    lab.end_step(Step::Verify);
+    assert!(!with_answers(&lab).contains(" of 3 predictions"), "{}", with_answers(&lab));
+}
+
+#[test]
+fn members_that_quorate_starts_together_do_not_grade_the_question_about_the_first() {
+    let mut lab = Lab::before_start(LabWork::default());
+    lab.press('2');
+    lab.end_step(Step::Start);
+    assert!(lab.report().contains("| 1 not observed |"), "{}", lab.report());
 }
 
 #[test]
@@ -182,7 +246,7 @@ fn the_next_step_waits_for_its_question_while_the_last_answer_is_observed() {
     lab.show(Step::Install);
     lab.assert_shows("Predict first");
     lab.answer_script(Ok("no\nThe key is private\n"));
-    lab.assert_shows("and then install it?");
+    lab.assert_shows("once it is installed?");
 }
 
 #[test]
@@ -204,17 +268,25 @@ fn a_replay_has_the_question_and_the_answer() {
     snapshot("predict-step", lab.model);
 }
 
-/// A drill in which the student answers `1` to each question, up to the one with this text.
+/// A drill in which the student answers `1` to each question, up to the verdict before `question`.
 fn drill_until(question: &str) -> Lab {
     let mut lab = Lab::new(DRILL, RunMode::Practice);
     lab.play_until(|event| matches!(event, Event::Judged { .. }));
     lab.model.page = PageId::Drill;
+    lab.send(Msg::Redraw);
     for text in ["The leader stops.", "Two of five will be down.", "Three of five will be down."] {
-        lab.play_until_shown(text);
+        if lab.model.run.drill.is_some() {
+            lab.play_until_shown("you predicted");
+        }
         if text == question {
             break;
         }
+        if lab.model.run.drill.is_some() {
+            lab.send(Msg::Key(KeyCode::Right.into()));
+        }
+        lab.play_until_shown(text);
         lab.press('1');
+        lab.model.pages.lab.drill = Drill::default();
         lab.play_until(|event| matches!(event, Event::Drill { what: DrillEvent::Stopping { .. } }));
     }
     lab
@@ -223,30 +295,54 @@ fn drill_until(question: &str) -> Lab {
 #[test]
 fn the_drills_client_answers_each_stop() {
     let lab = drill_until("Two of five will be down.");
-    lab.assert_shows("✓ As you predicted: yes. icc-etcd-5 took over, and writes work.");
+    lab.assert_shows("Does another take over at once? ! No; you predicted yes.");
+    lab.assert_shows("Writes waited 1.4 s for icc-etcd-5.");
     snapshot("predict-drill", lab.model);
 
+    let lab = drill_until("Three of five will be down.");
+    lab.assert_shows("Two of five will be down. Will a write work? ✓ Yes, as you predicted.");
+
     let mut lab = drill_until("");
-    lab.play_until_shown("You predicted");
-    lab.assert_shows("! You predicted yes; it is no.");
+    lab.play_until_shown("! No; you predicted yes.");
     lab.assert_shows("writes waited for a quorum.");
-    assert!(lab.report().contains("| 2 right, 1 wrong |"), "{}", lab.report());
+    assert!(lab.report().contains("| 1 right, 2 wrong |"), "{}", lab.report());
 }
 
 #[test]
-fn the_page_does_not_answer_an_open_question() {
-    let mut setup = Lab::guided(RunMode::Practice);
-    assert_snapshot!("predict-open", ui_text(&setup.model));
-    let mut drill = drill_until("The leader stops.");
-    for (lab, answer) in
-        [(&mut setup, "nobody else may read it"), (&mut drill, "you stop one: safe")]
-    {
-        for (columns, rows) in [(80, 24), (200, 50)] {
-            let screen = draw(&lab.model, columns, rows).backend().to_string();
-            assert!(!screen.contains(answer), "{screen}");
+fn a_verdict_in_the_drill_stays_until_the_student_selects_the_next_stop() {
+    let mut lab = drill_until("Two of five will be down.");
+    lab.press('1');
+    for (key, shown, hidden) in [
+        (KeyCode::Right, "Will a write work?  1 yes", "you predicted"),
+        (KeyCode::Left, "you predicted", "PREDICT"),
+    ] {
+        lab.send(Msg::Key(key.into()));
+        lab.assert_shows(shown);
+        assert!(!ui_text(&lab.model).contains(hidden), "{}", ui_text(&lab.model));
+    }
+}
+
+#[test]
+fn neither_the_page_nor_its_lesson_answers_an_open_question() {
+    let start = || Lab::before_start(LabWork::default());
+    assert_snapshot!("predict-open", ui_text(&start().model));
+    for (mut lab, opens_lesson, answer) in [
+        (start(), false, "majority"),
+        (start(), false, "3 needed"),
+        (start(), true, "majority"),
+        (drill_until("The leader stops."), false, "you stop one: safe"),
+        (drill_until("The leader stops."), true, "asks for"),
+    ] {
+        for is_answered in [false, true] {
+            if opens_lesson {
+                lab.press('w');
+            }
+            let screen = draw(&lab.model, 200, 50).backend().to_string();
+            assert_eq!(screen.contains(answer), is_answered, "{answer}\n{screen}");
+            if opens_lesson {
+                lab.send(Msg::Key(KeyCode::Esc.into()));
+            }
+            lab.press('1');
         }
-        lab.press('1');
-        let screen = draw(&lab.model, 200, 50).backend().to_string();
-        assert!(screen.contains(answer), "{screen}");
     }
 }

@@ -42,6 +42,8 @@ fn of_exercise(exercise: &Exercise) -> Value {
 fn of_prediction(question: &Question) -> Value {
     let source = match &question.source {
         Source::Script(script) => script.as_str(),
+        Source::Watch(Watch::FirstMember) => "first-member",
+        Source::Watch(Watch::InstantTakeover) => "instant-takeover",
         Source::Watch(Watch::TestValue) => "test-value",
         Source::Watch(Watch::Writes) => "writes",
     };

@@ -145,11 +145,15 @@ fn answers_problem(question: &Question) -> Option<Problem> {
 fn source_problem(question: &Question) -> Option<Problem> {
     let is_drill = question.before == Step::Drill;
     Some(match &question.source {
-        Source::Script(_) | Source::Watch(Watch::TestValue) if is_drill => {
-            ("source", "a question of the drill needs source.watch = \"writes\"")
+        Source::Script(_) | Source::Watch(Watch::FirstMember | Watch::TestValue) if is_drill => (
+            "source",
+            "a question of the drill needs source.watch = \"writes\" or \"instant-takeover\"",
+        ),
+        Source::Watch(Watch::Writes | Watch::InstantTakeover) if !is_drill => {
+            ("source", "this watch answers only a question of the drill; use source.script")
         }
-        Source::Watch(Watch::Writes) if !is_drill => {
-            ("source", "\"writes\" answers only a question of the drill; use source.script")
+        Source::Watch(Watch::FirstMember) if question.before != Step::Start => {
+            ("source", "\"first-member\" answers only a question before start; use source.script")
         }
         Source::Watch(Watch::TestValue) if question.before != Step::Verify => {
             ("source", "\"test-value\" answers only a question before verify; use source.script")

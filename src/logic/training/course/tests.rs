@@ -196,6 +196,12 @@ fn a_mistake_in_a_prediction_or_a_question_names_its_line() {
             ("'no'", "'yes'", 4, "in the list twice"),
             ("'start'", "'drill'", 5, "needs source.watch"),
             ("script = 'echo yes'", "watch = 'writes'", 5, "only a question of the drill"),
+            (
+                "script = 'echo yes'",
+                "watch = 'instant-takeover'",
+                5,
+                "only a question of the drill",
+            ),
             ("'echo yes'\n", &twice, 7, "an earlier question is always asked"),
         ],
     );

@@ -6,6 +6,7 @@ use serde_json::Value;
 use super::error::RequestError;
 use crate::{
     base::sanitize,
+    cluster::{EtcdVersion, releases},
     logic::{steps::verify::ApiRequest, survey::response::VersionResponse},
     runtime::ssh::{
         ByteStream,
@@ -57,10 +58,11 @@ impl<'h> EtcdConnection<'h> {
         Ok(String::from_utf8_lossy(&self.0.read_response()?.body).into_owned())
     }
 
-    /// Whether the member has ever had a leader. Fails only if no HTTP response arrives.
-    pub(super) fn has_seen_leader(&mut self) -> Result<bool, RequestError> {
+    /// The member's version, if it has ever had a leader. Fails only if no HTTP response arrives.
+    pub(super) fn version_with_leader(&mut self) -> Result<Option<EtcdVersion>, RequestError> {
         let response = self.0.send(&get("/version"))?;
-        Ok(parse::<VersionResponse>(&response).is_ok_and(|version| version.has_cluster_version()))
+        let versions = parse(&response).ok().filter(VersionResponse::has_cluster_version);
+        Ok(versions.map(|versions| versions.server.parse().unwrap_or(releases::ASSUMED)))
     }
 }
 

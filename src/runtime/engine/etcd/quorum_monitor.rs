@@ -10,21 +10,30 @@ use std::{
     time::Duration,
 };
 
-use super::identity::TlsIdentity;
+use super::{connection::post, identity::TlsIdentity};
 use crate::{
-    cluster::{Member, MemberName},
+    cluster::{EtcdVersion, Member, MemberId, MemberName},
     logic::{
         record::{Event, Observation},
-        survey::endpoint::Port,
+        steps::verify,
+        survey::{endpoint::Port, response::StatusResponse},
     },
     runtime::{
-        engine::{config::RunConfig, connector::Connector, message::Message},
+        engine::{config::RunConfig, connector::Connector, message::Message, scheduler::by_hand},
         ssh::{Cancel, Host},
     },
 };
 
-pub const POLL_INTERVAL: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Who starts the members.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Starter {
+    Quorate,
+    /// The user takes minutes, and is told who was elected.
+    User,
+}
 
 /// Spawns a thread that reports changes until `stop` is cancelled. Connection failures are ignored,
 /// because the workers verify the start.
@@ -34,7 +43,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 pub fn start(
     config: RunConfig,
     connector: Arc<dyn Connector>,
-    interval: Duration,
+    starter: Starter,
     stop: Cancel,
     reports: SyncSender<Message>,
 ) -> std::io::Result<()> {
@@ -43,7 +52,7 @@ pub fn start(
             if let Ok(tls) = TlsIdentity::for_member(&config.vault, &member.name)
                 && let Ok(mut connection) = connector.connect(member, &stop)
             {
-                poll_members(&config, connection.host.as_mut(), &tls, interval, &stop, &reports);
+                poll_members(&config, connection.host.as_mut(), &tls, starter, &stop, &reports);
                 return;
             }
             if stop.is_cancelled() {
@@ -58,35 +67,67 @@ fn poll_members(
     config: &RunConfig,
     host: &mut dyn Host,
     tls: &TlsIdentity,
-    interval: Duration,
+    starter: Starter,
     stop: &Cancel,
     reports: &SyncSender<Message>,
 ) {
-    let mut last_states: BTreeMap<MemberName, (bool, bool)> = BTreeMap::new();
+    let interval = match starter {
+        Starter::Quorate => POLL_INTERVAL,
+        Starter::User => by_hand::POLL_INTERVAL,
+    };
+    let mut reported: BTreeMap<&MemberName, Vec<Observation>> = BTreeMap::new();
     loop {
+        let mut all_have_decided = true;
         for member in &config.cluster.members {
-            let state = probe_peer_port(host, tls, member);
+            let (answers, version) = probe_peer_port(host, tls, member);
+            let decided = version.is_some();
+            all_have_decided &= decided;
+
+            let mut seen =
+                vec![Observation::Quorum { node: member.name.clone(), answers, decided }];
+            if starter == Starter::User {
+                seen.extend(version.and_then(|version| ask_for_leader(host, tls, member, version)));
+            }
             if stop.is_cancelled() {
                 return;
             }
-            if last_states.insert(member.name.clone(), state) == Some(state) {
-                continue;
-            }
-            let (answers, decided) = state;
-            let observation = Observation::Quorum { node: member.name.clone(), answers, decided };
-            if reports.send(Message::Event(Event::Seen { what: observation })).is_err() {
-                return;
+
+            let before = reported.insert(&member.name, seen.clone()).unwrap_or_default();
+            for what in seen.into_iter().filter(|what| !before.contains(what)) {
+                if reports.send(Message::Event(Event::Seen { what })).is_err() {
+                    return;
+                }
             }
         }
-        if last_states.values().all(|state| *state == (true, true)) || stop.sleep(interval) {
+        if (all_have_decided && starter == Starter::Quorate) || stop.sleep(interval) {
             return;
         }
     }
 }
 
-/// Returns whether the member responds on its peer port, and whether it has seen a leader.
-fn probe_peer_port(host: &mut dyn Host, tls: &TlsIdentity, member: &Member) -> (bool, bool) {
+/// Returns whether the member responds on its peer port, and its version once it has seen a leader.
+fn probe_peer_port(
+    host: &mut dyn Host,
+    tls: &TlsIdentity,
+    member: &Member,
+) -> (bool, Option<EtcdVersion>) {
     tls.open(host, member, Port::Peer, REQUEST_TIMEOUT)
-        .and_then(|mut connection| connection.has_seen_leader())
-        .map_or((false, false), |decided| (true, decided))
+        .and_then(|mut connection| connection.version_with_leader())
+        .map_or((false, None), |version| (true, version))
+}
+
+fn ask_for_leader(
+    host: &mut dyn Host,
+    tls: &TlsIdentity,
+    member: &Member,
+    version: EtcdVersion,
+) -> Option<Observation> {
+    let mut connection = tls.open(host, member, Port::Client, REQUEST_TIMEOUT).ok()?;
+    let status: StatusResponse = connection.call(&post(verify::status(version))).ok()?;
+    Some(Observation::Elected {
+        node: member.name.clone(),
+        id: MemberId(status.header.member_id),
+        leader: status.leader()?,
+        term: status.header.raft_term,
+    })
 }

@@ -37,8 +37,9 @@ const MAX_ITEMS: usize = 100;
 const MAX_PROBLEMS: usize = 5;
 /// How many reports a row lists for each relation. All pairs of a large class would not fit in memory.
 const MAX_LINKS: usize = 10;
-/// Versions of the built-in course from before reports had criteria. They require what it does now.
-const EARLIER_BUILT_IN: &[&str] = &["c2feefe4"];
+/// The built-in course of earlier releases, whose reports still follow it: its criteria, or its
+/// version from before reports had criteria.
+const EARLIER_BUILT_IN: &[&str] = &["c2feefe4", "006512d7"];
 
 /// One file. `None` is unknown, and all text is sanitized. `--json` prints these fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -323,7 +324,8 @@ fn clean(text: &str) -> String {
 fn follows(stated: &StatedWork, course: &Syllabus) -> bool {
     let Some(version) = stated.course_version.as_deref() else { return false };
     let is_built_in = course.criteria == Course::built_in().syllabus.criteria;
-    let is_earlier_built_in = is_built_in && EARLIER_BUILT_IN.contains(&version);
+    let is_earlier_built_in =
+        is_built_in && EARLIER_BUILT_IN.contains(&stated.criteria.as_deref().unwrap_or(version));
     let has_same_criteria =
         stated.criteria.is_some() && stated.criteria == course.criteria.as_ref().map(short_digest);
     version == short_digest(&course.digest) || has_same_criteria || is_earlier_built_in

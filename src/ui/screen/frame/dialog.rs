@@ -47,6 +47,8 @@ pub(crate) enum ChoiceKind {
     Resume,
     /// Changes nothing by itself, so a mouse click may submit it.
     Harmless,
+    /// A harmless choice that its number submits, as it does for a question on a page.
+    Numbered,
     Change,
 }
 

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{
-    Effect, LabState, exercise::help, menu, other_ca, pages::by_hand::ByHand, predictions,
-    repair_shell, required_work,
+    Effect, LabState, exercise::help, menu, other_ca, pages::Pages, predictions, repair_shell,
+    required_work,
 };
 use crate::{
     cluster::ClusterName,
@@ -32,8 +32,11 @@ pub(crate) fn for_context(
     pacing: &Pacing,
     lab: &LabState,
     pages: &run::pages::Pages,
+    lab_pages: &Pages,
 ) -> Additions {
+    let topic = predictions::topic(cx, lab, &pages.guided, lab_pages);
     let mut additions = Additions {
+        lesson_cover: predictions::lesson_cover(cx, lab, topic),
         entries: Some(menu::entries),
         disturbance: disturbance(cx, lab),
         has_repair_shell: lab.shell.is_some(),
@@ -44,9 +47,6 @@ pub(crate) fn for_context(
 
     if cx.page == PageId::Guided {
         let step = pages.guided.step(cx);
-        additions.lesson_cover = predictions::awaits_answer(cx, lab, step).then_some(
-            "Predict first: press the number of your answer. The step is explained after that.",
-        );
         additions.hold = predictions::is_required(cx, lab, step)
             .then_some("Your course requires predictions. Press the number of your answer first.");
         let choice = pages.guided.selected(cx, pacing);
@@ -87,9 +87,10 @@ pub(crate) fn observe(
     cx: &Context,
     lab: &mut LabState,
     guided: &Guided,
-    by_hand: &ByHand,
+    pages: &Pages,
 ) -> Vec<Effect> {
-    let topic = predictions::topic(cx, lab, guided, by_hand);
+    let topic = predictions::topic(cx, lab, guided, pages);
+    let by_hand = &pages.by_hand;
     let is_copying = cx.page == PageId::ByHand && by_hand.step() == Some(Step::Certificates);
     let node = by_hand.node.as_ref().filter(|_| is_copying);
     predictions::advance(cx, lab, topic).into_iter().chain(other_ca::watch(cx, lab, node)).collect()

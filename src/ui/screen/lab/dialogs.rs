@@ -165,13 +165,13 @@ fn choose_work(cx: &Context, offers: &[(HandOver, String)]) -> DialogView {
 }
 
 fn predict(question: &AskedQuestion) -> DialogView {
-    let choices = question.answers.iter().map(|answer| Choice {
-        label: answer.clone(),
-        ..Choice::new(ChoiceKind::Harmless, "Predict")
+    let choices = (1..).zip(&question.answers).map(|(number, answer)| Choice {
+        label: format!("{number} {answer}"),
+        ..Choice::new(ChoiceKind::Numbered, "Predict")
     });
     let input = Input::Choices(choices.chain([Choice::cancel()]).collect());
     DialogView::new("Predict", [&question.text], input)
-        .with_status_line("A wrong prediction costs nothing.")
+        .with_status_line("Press the number of your answer. A wrong prediction costs nothing.")
 }
 
 fn skip_work(cx: &Context, work: &HandOver) -> DialogView {

@@ -1,4 +1,4 @@
-//! Predictions: in a lab, quorate asks one question before each step of a guided setup,
+//! Predictions: in a lab, quorate asks the course's questions before the steps of a guided setup,
 //! and before each stop in the drill. The student's answer is compared with what the cluster then
 //! does.
 //!
@@ -12,7 +12,7 @@ pub(crate) mod view;
 pub(crate) use self::observe::on_script_ended;
 use super::{
     Effect, LabState,
-    pages::{by_hand::ByHand, drill},
+    pages::{Pages, drill},
 };
 use crate::{
     logic::{
@@ -58,6 +58,8 @@ pub(crate) enum Topic {
     Drill {
         /// How many members will be down after the next stop; `None` if no stop is on offer.
         down_after_stop: Option<usize>,
+        /// Enter would make that stop. Until then, the last verdict stays in place of the question.
+        is_selected: bool,
     },
 }
 
@@ -71,18 +73,16 @@ impl Topic {
 }
 
 /// What a student can predict on the current page.
-pub(crate) fn topic(
-    cx: &Context,
-    lab: &LabState,
-    guided: &Guided,
-    by_hand: &ByHand,
-) -> Option<Topic> {
+pub(crate) fn topic(cx: &Context, lab: &LabState, guided: &Guided, pages: &Pages) -> Option<Topic> {
     match cx.page {
         PageId::Guided => {
             Some(Topic::Setup { step: guided.step(cx), is_running: guided.is_running(cx) })
         }
-        PageId::ByHand => by_hand.open_step(cx).map(Topic::Shell),
-        PageId::Drill => Some(Topic::Drill { down_after_stop: drill::down_after_stop(cx) }),
+        PageId::ByHand => pages.by_hand.open_step(cx).map(Topic::Shell),
+        PageId::Drill => Some(Topic::Drill {
+            down_after_stop: drill::down_after_stop(cx),
+            is_selected: pages.drill.selects_stop(cx, lab),
+        }),
         // Verify, the last step of a setup, ends on this page, so its result is shown here.
         PageId::Cluster => {
             let has_moved_on =
@@ -103,18 +103,19 @@ pub(crate) fn advance(cx: &Context, lab: &mut LabState, topic: Option<Topic>) ->
     if last.is_some_and(Prediction::is_pending) {
         return observe::advance(cx, lab);
     }
+    if last.is_some_and(|last| !last.has_begun && has_started_member(cx, last.question.step)) {
+        return Some(record(lab, PredictionEvent::Begun));
+    }
     let due = due_question(cx, lab, topic?)?;
     let is_asked = last.is_some_and(|last| !last.has_begun && last.question == due);
     (!is_asked).then(|| ask(lab, due))
 }
 
-/// An answer from an earlier visit stays, because the student has read the lesson since.
+/// An earlier visit's answer to the same question stays, because the student has read the lesson since.
 fn ask(lab: &mut LabState, question: AskedQuestion) -> Effect {
     lab.predicting = State::Recording;
-    let mut answers = lab.earlier.first_answers.iter();
-    let earlier = answers.find_map(|((step, _), answer)| {
-        (*step == question.step && question.answers.contains(answer)).then_some(answer)
-    });
+    let earlier = lab.earlier.first_answers.get(&(question.step, question.text.clone()));
+    let earlier = earlier.filter(|answer| question.answers.contains(answer));
     let answer = earlier.cloned().map(|answer| PredictionEvent::Predicted { answer });
     let events = [PredictionEvent::Asked(question)].into_iter().chain(answer);
     Effect::Send(RunCommand::Record(events.map(Into::into).collect()))
@@ -153,17 +154,19 @@ pub(crate) fn on_recorded(lab: &mut LabState, event: &PredictionEvent) {
 
 /// The question about what the current page offers to do next.
 fn due_question(cx: &Context, lab: &LabState, topic: Topic) -> Option<AskedQuestion> {
-    let down = match topic {
-        Topic::Drill { down_after_stop } => down_after_stop?,
-        Topic::Setup { is_running: true, .. } => return None,
-        Topic::Setup { step, .. } | Topic::Shell(step) => {
-            if !is_first_setup(cx) || has_begun(cx, lab, step) {
-                return None;
-            }
-            0
-        }
-    };
+    let down = down_after(cx, lab, topic)?;
     Some(cx.inputs.course.prediction(topic.step(), down)?.ask(down, cx.run.nodes.len()))
+}
+
+/// How many members will be down after what the page offers; `None` if that cannot be predicted now.
+fn down_after(cx: &Context, lab: &LabState, topic: Topic) -> Option<usize> {
+    match topic {
+        Topic::Drill { down_after_stop, .. } => down_after_stop,
+        Topic::Setup { is_running: true, .. } => None,
+        Topic::Setup { step, .. } | Topic::Shell(step) => {
+            (is_first_setup(cx) && !has_begun(cx, lab, step)).then_some(0)
+        }
+    }
 }
 
 fn is_first_setup(cx: &Context) -> bool {
@@ -179,23 +182,25 @@ fn has_begun(cx: &Context, lab: &LabState, step: Step) -> bool {
     let mut predictions = run.predictions.all().iter();
     let was_asked =
         predictions.any(|prediction| prediction.has_begun && prediction.question.step == step);
-    has_outcome || was_done_earlier || was_asked
+    has_outcome || was_done_earlier || was_asked || has_started_member(cx, step)
 }
 
-/// The predictions to show on the current page: the last one with an observed result, and the next
-/// one, which has no result yet.
+/// Start by hand begins with the first member that runs, long before it ends on any node.
+fn has_started_member(cx: &Context, step: Step) -> bool {
+    step == Step::Start && cx.running() && cx.run.started_members() > 0
+}
+
+/// The one prediction to show on the current page: the next one, or else the last one's result.
 pub(crate) fn shown<'a>(
     cx: &'a Context,
     lab: &LabState,
     topic: Option<Topic>,
-) -> (Option<&'a Prediction>, Option<&'a Prediction>) {
-    let Some(topic @ (Topic::Setup { .. } | Topic::Drill { .. })) = topic else {
-        return (None, None);
-    };
+) -> Option<&'a Prediction> {
+    let topic = topic.filter(|topic| !matches!(topic, Topic::Shell(_)))?;
     let step = topic.step();
     let drill = if step == Step::Drill { cx.run.drill.as_ref() } else { None };
     if drill.is_some_and(|drill| drill.ended) {
-        return (None, None);
+        return None;
     }
 
     let newest_first = cx.run.predictions.all().iter().rev();
@@ -215,7 +220,11 @@ pub(crate) fn shown<'a>(
     };
     // The member table must not appear below a question that is about to get its verdict.
     let next = next.filter(|next| cx.page != PageId::Cluster || !next.is_pending());
-    (result, next.filter(has_premise).filter(|next| is_visible(cx, lab, topic, next)))
+    let next = next.filter(has_premise).filter(|next| is_visible(cx, lab, topic, next));
+
+    let is_waiting = matches!(topic, Topic::Drill { is_selected: false, .. })
+        && next.is_some_and(Prediction::is_open);
+    if is_waiting { result.or(next) } else { next.or(result) }
 }
 
 /// An unanswered question is hidden once it is no longer due, as when a drill no longer offers its
@@ -225,8 +234,8 @@ fn is_visible(cx: &Context, lab: &LabState, topic: Topic, prediction: &Predictio
         return true;
     }
     let question = &prediction.question;
-    due_question(cx, lab, topic).as_ref() == Some(question)
-        && !hides_open_question(cx, question.step)
+    // A replay's question need not be one of today's course.
+    down_after(cx, lab, topic) == Some(question.down) && !hides_open_question(cx, question.step)
 }
 
 fn open_question<'a>(
@@ -234,7 +243,7 @@ fn open_question<'a>(
     lab: &LabState,
     topic: Option<Topic>,
 ) -> Option<&'a AskedQuestion> {
-    let open = shown(cx, lab, topic).1.filter(|next| can_ask(cx) && next.is_open())?;
+    let open = shown(cx, lab, topic).filter(|next| can_ask(cx) && next.is_open())?;
     Some(&open.question)
 }
 
@@ -260,6 +269,24 @@ pub(crate) fn awaits_answer(cx: &Context, lab: &LabState, step: Step) -> bool {
     let has_room = cx.window.0 >= MIN_WINDOW.0 && cx.window.1 >= MIN_WINDOW.1;
     let is_shown = (can_ask(cx) || is_recording(cx)) && !hides_open_question(cx, step);
     is_shown && has_room && (is_open || is_coming || is_next)
+}
+
+/// The text in place of the page's lesson, while that would answer the page's question.
+pub(crate) fn lesson_cover(
+    cx: &Context,
+    lab: &LabState,
+    topic: Option<Topic>,
+) -> Option<&'static str> {
+    const ON_PAGE: &str =
+        "Predict first: press the number of your answer. The step is explained after that.";
+    const IN_SHELL: &str =
+        "Predict first: choose that in the menu of F2. The step is explained after that.";
+
+    match topic? {
+        Topic::Setup { step, .. } => awaits_answer(cx, lab, step).then_some(ON_PAGE),
+        Topic::Shell(step) => awaits_answer(cx, lab, step).then_some(IN_SHELL),
+        Topic::Drill { .. } => open_question(cx, lab, topic).map(|_| ON_PAGE),
+    }
 }
 
 /// Whether the question about `step` is open, and the course requires more answers.

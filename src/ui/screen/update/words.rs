@@ -74,7 +74,12 @@ fn run_as_command(model: &mut Model, outline: &Outline, ch: char) -> Option<Vec<
             return None;
         }
         let (index, _) = outline.entries().nth(position).filter(|(_, title)| !title.is_empty())?;
-        return Some(keys::focus_at(model, index));
+        let mut effects = keys::focus_at(model, index);
+        if choice_kind(model, position) == Some(ChoiceKind::Numbered) {
+            model.word = Word::default();
+            effects.extend(on_command(model, Command::Enter));
+        }
+        return Some(effects);
     };
 
     if is_delayed(model, command) {
@@ -92,12 +97,14 @@ fn run_as_command(model: &mut Model, outline: &Outline, ch: char) -> Option<Vec<
 
 /// In a dialog, a stray digit must not select a choice that changes something.
 fn may_select_by_number(model: &Model, position: usize) -> bool {
-    match model.dialog() {
-        Some((_, view)) => {
-            view.choices().get(position).is_some_and(|choice| choice.kind == ChoiceKind::Harmless)
-        }
-        None => model.overlay.is_none(),
+    if model.dialogs.is_empty() {
+        return model.overlay.is_none();
     }
+    matches!(choice_kind(model, position), Some(ChoiceKind::Harmless | ChoiceKind::Numbered))
+}
+
+fn choice_kind(model: &Model, position: usize) -> Option<ChoiceKind> {
+    Some(model.dialog()?.1.choices().get(position)?.kind)
 }
 
 /// Whether `command` has to wait: it cannot be undone, and its letter may well begin a word.

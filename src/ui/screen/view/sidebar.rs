@@ -67,5 +67,8 @@ fn draw_text(model: &Model, theme: &Theme, writer: &mut RowWriter<'_>) {
     if let Some(step) = model.picked_lesson.filter(|_| model.overlay == Some(Overlay::Why)) {
         return lesson::sections(model, &lesson::of(model, step), theme, writer, true);
     }
+    if let Some(cover) = model.additions.lesson_cover {
+        return writer.paragraph(cover);
+    }
     page!(model, draw_sidebar(theme, writer));
 }

@@ -162,10 +162,10 @@ fn missing_predictions_lead_to_the_drill_and_the_rest_is_answered_in_the_list() 
     select_predictions(&mut lab);
     lab.press(&[Char('3'), Char('1')]);
     assert_snapshot!("course-late-prediction", lab.text());
-    lab.press(&[Char('1'); 4]);
-    lab.assert_shows(&["✓ Predictions", "5 answered"], &["still open"]);
+    lab.press(&[Char('1'); 2]);
+    lab.assert_shows(&["✓ Predictions", "3 answered"], &["still open"]);
     let report = report::markdown(&lab.log, Detail::Summary);
-    assert_eq!(report.matches("Answered afterwards").count(), 5, "{report}");
+    assert_eq!(report.matches("Answered afterwards").count(), 3, "{report}");
 }
 
 #[test]

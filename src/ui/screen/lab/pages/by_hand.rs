@@ -12,6 +12,7 @@ mod layout;
 mod menu;
 pub(crate) mod mode;
 mod progress;
+mod quorum;
 mod recording;
 mod repair;
 mod setup;
@@ -172,7 +173,11 @@ impl ByHand {
     /// for its shell.
     pub(crate) fn catch_up(&mut self, cx: &mut Context, lab: &LabState) -> Vec<Effect> {
         if cx.page != PageId::ByHand {
-            return Vec::from_iter(self.stop_recording());
+            let end_of_recording = self.stop_recording();
+            if end_of_recording.is_some() {
+                cx.notice = Some(recording::ENDED.to_owned());
+            }
+            return Vec::from_iter(end_of_recording);
         }
 
         let mut effects = Vec::new();
@@ -344,13 +349,14 @@ impl ByHand {
     }
 
     /// The keys to press once the step is done.
-    pub fn continue_hint(&self) -> &'static str {
+    pub fn continue_hint(&self, cx: &Context) -> &'static str {
         let has_prompted = self.in_shell() && self.shell.has_root_prompt.is_some();
         if has_prompted && self.shell.terminal.input_state() == InputState::Running {
             return "A command still runs. Ctrl-C ends it.";
         }
 
         match self.return_to {
+            _ if self.open_question(cx).is_some() => "Press Enter to make your prediction.",
             PageId::Cluster => "Press Enter to go back.",
             _ => "Press Enter to continue.",
         }
@@ -575,7 +581,7 @@ impl ByHand {
                 (Some(node), Some(step)) if node.by_hand.contains(&step) => " by you",
                 _ => "",
             };
-            return format!("Done on {name}{by_user}. {}", self.continue_hint());
+            return format!("Done on {name}{by_user}. {}", self.continue_hint(cx));
         }
         if self.return_to == PageId::Cluster && cx.run.is_confirmed() && self.failure(cx).is_some()
         {

@@ -134,6 +134,11 @@ impl Drill {
         choices(cx).into_iter().find(|action| discriminant(action) == kind)
     }
 
+    pub(crate) fn selects_stop(&self, cx: &Context, lab: &LabState) -> bool {
+        use DrillAction::{LoseQuorum, Stop, StopAnother};
+        matches!(self.selected(cx, lab), Some(Stop(_) | StopAnother(..) | LoseQuorum(..)))
+    }
+
     /// Ends a running drill, whose result then stays on the page. Otherwise, leaves the page.
     fn end(&mut self, cx: &Context) -> Vec<Effect> {
         if active_drill(cx).is_none() {

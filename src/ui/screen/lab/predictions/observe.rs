@@ -2,10 +2,17 @@
 
 use super::{State, record};
 use crate::{
-    base::words::count,
+    base::{
+        units::seconds,
+        words::{count, number},
+    },
     logic::{
         record::prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
-        run_view::{cluster::ClusterHealth, drill::DrillState, node::NodeState},
+        run_view::{
+            cluster::{ClusterHealth, MemberState},
+            drill::DrillState,
+            node::NodeState,
+        },
         script::Step,
         training::predictions::{Source, Watch, script},
     },
@@ -16,10 +23,11 @@ use crate::{
     },
 };
 
-/// How long writes must stall without a quorum before the observed answer is "no": three election
+/// How long members must stay without a leader before the observed answer is "no": three election
 /// timeouts.
 const STALL_MS: u64 = 3000;
 
+const YES: &str = "yes";
 const OVERTAKEN: &str = "The next step began before quorate could check the node";
 
 fn pending(cx: &Context) -> Option<&AskedQuestion> {
@@ -41,6 +49,8 @@ pub(super) fn advance(cx: &Context, lab: &mut LabState) -> Option<Effect> {
             None if cx.running() => return None,
             None => unobserved("The run ended before a node had finished this step"),
         },
+        Source::Watch(Watch::FirstMember) => observe_first_member(cx)?,
+        Source::Watch(Watch::InstantTakeover) => observe_takeover(cx, asked.down)?,
         Source::Watch(Watch::TestValue) => observe_test_value(cx)?,
         Source::Watch(Watch::Writes) => observe_writes(cx, cx.run.drill.as_ref(), asked.down)?,
     };
@@ -95,6 +105,40 @@ pub(crate) fn on_script_ended(
     Some(record(lab, PredictionEvent::Observed(observed)))
 }
 
+/// Observes whether members get a leader while too few of them run; `None` until that is clear.
+fn observe_first_member(cx: &Context) -> Option<ObservedAnswer> {
+    let cluster = cx.cluster();
+    let waiting = cluster.count(MemberState::Waiting);
+    let answering = waiting + cluster.count(MemberState::Up);
+    let started = cx.run.started_members().max(answering + cluster.count(MemberState::Starting));
+    if started >= cluster.needed() {
+        return Some(unobserved("The others started too soon for quorate to see one member alone"));
+    }
+    if !cx.running() {
+        return Some(unobserved("The run ended before a member had answered"));
+    }
+
+    let is_steady = answering > 0 && cx.run.ms >= cluster.seen_ms?.saturating_add(STALL_MS);
+    let leader = if waiting > 0 { "no leader" } else { "a leader" };
+    let evidence = format!("With only {} up, there was {leader}", number(answering));
+    is_steady.then(|| yes_or_no(waiting == 0, evidence))
+}
+
+/// Observes whether writes had to wait for the next leader; `None` until that is clear.
+fn observe_takeover(cx: &Context, down: usize) -> Option<ObservedAnswer> {
+    let drill = cx.run.drill.as_ref();
+    let writes = observe_writes(cx, drill, down)?;
+    if writes.answer.as_deref() != Some(YES) {
+        return Some(writes);
+    }
+
+    let (leader, ..) = drill?.leads.as_ref()?;
+    Some(match drill?.gap {
+        Some((ms, ..)) => yes_or_no(false, format!("Writes waited {} for {leader}", seconds(ms))),
+        None => yes_or_no(true, format!("{leader} took over, and no write had to wait")),
+    })
+}
+
 fn observe_test_value(cx: &Context) -> Option<ObservedAnswer> {
     match (&cx.run.written_by, &cx.run.read_by) {
         (Some(writer), Some((reader, is_same))) if writer != reader => {
@@ -135,7 +179,7 @@ fn observe_writes(cx: &Context, drill: Option<&DrillState>, down: usize) -> Opti
 }
 
 fn yes_or_no(is_yes: bool, evidence: String) -> ObservedAnswer {
-    ObservedAnswer { answer: Some(if is_yes { "yes" } else { "no" }.to_owned()), evidence }
+    ObservedAnswer { answer: Some(if is_yes { YES } else { "no" }.to_owned()), evidence }
 }
 
 fn unobserved(reason: &str) -> ObservedAnswer {

@@ -1,4 +1,4 @@
-//! The rows above a page with the open question, and with the result of the last one.
+//! The rows above a page with the open question, or with the verdict on the last one.
 
 use ratatui::{
     layout::Rect,
@@ -7,7 +7,8 @@ use ratatui::{
 
 use super::Topic;
 use crate::{
-    logic::run_view::predictions::Prediction,
+    base::words::capitalize,
+    logic::{run_view::predictions::Prediction, script::Step},
     ui::screen::{
         frame::{Context, mouse::Target},
         kit::{Command, RowWriter, Theme, text},
@@ -17,9 +18,7 @@ use crate::{
 
 /// In a smaller body, the page needs all its rows.
 const MIN_BODY: (u16, u16) = (80, 18);
-const MAX_RESULT_ROWS: usize = 5;
-/// In a narrower panel, the evidence is below the verdict.
-const MIN_RESULT_WIDTH: usize = 60;
+const MAX_EXPLANATION_ROWS: usize = 6;
 
 /// A line, and the widths of the answers that it ends with.
 pub(crate) type Row = (Line<'static>, Vec<usize>);
@@ -35,10 +34,11 @@ pub(crate) fn rows(
     if body.width < MIN_BODY.0 || body.height < MIN_BODY.1 {
         return Vec::new();
     }
-    let (result, next) = predictions::shown(cx, lab, topic);
-    let result = result.into_iter().flat_map(|result| result_lines(cx, result, theme, width));
-    let question = next.into_iter().flat_map(|next| question_rows(next, theme, width));
-    result.map(|line| (line, Vec::new())).chain(question).collect()
+    let Some(shown) = predictions::shown(cx, lab, topic) else { return Vec::new() };
+    if shown.observed.is_none() {
+        return question_rows(shown, theme, width);
+    }
+    result_lines(cx, shown, theme, width).into_iter().map(|line| (line, Vec::new())).collect()
 }
 
 pub(crate) fn write(cx: &Context, rows: Vec<Row>, mut writer: RowWriter<'_>) {
@@ -82,7 +82,7 @@ fn question_rows(prediction: &Prediction, theme: &Theme, width: usize) -> Vec<Ro
     vec![(question, Vec::new()), (answers, widths)]
 }
 
-/// The verdict, its evidence and the reason, as one paragraph.
+/// The question with its verdict, and below them the evidence and the reason.
 pub(crate) fn result_lines(
     cx: &Context,
     prediction: &Prediction,
@@ -93,26 +93,30 @@ pub(crate) fn result_lines(
         return Vec::new();
     };
     let (symbol, verdict) = match &observed.answer {
-        Some(answer) if answer == predicted => (theme.ok(), format!("As you predicted: {answer}.")),
-        Some(answer) => (theme.warning(), format!("You predicted {predicted}; it is {answer}.")),
-        None => ("?".into(), "Your prediction counts, but is not graded.".to_owned()),
+        Some(answer) if answer == predicted => (theme.ok(), format!("{answer}, as you predicted.")),
+        Some(answer) => (theme.warning(), format!("{answer}; you predicted {predicted}.")),
+        None => (theme.muted("·"), "It counts, but is not graded.".to_owned()),
     };
+    let verdict = format!("{symbol} {}", capitalize(&verdict));
 
-    let reason = predictions::reason(cx, prediction).unwrap_or_default();
-    let paragraph = format!("{}. {reason}", observed.evidence);
-    if width < MIN_RESULT_WIDTH {
-        let style = symbol.style.patch(theme.strong);
-        let verdict = text::wrap(&verdict, width, &format!("{symbol} "), "  ").into_iter();
-        let rest = text::wrap(&paragraph, width, "  ", "  ").into_iter().map(Line::from);
-        return verdict.map(|row| Line::styled(row, style)).chain(rest).collect();
+    let question = &prediction.question.text;
+    let mut lines: Vec<_> =
+        text::wrap(question, width, "", "").into_iter().map(Line::from).collect();
+    match lines.last_mut().filter(|last| last.width() + 1 + text::width(&verdict) <= width) {
+        Some(last) => last.extend([" ".into(), Span::styled(verdict, symbol.style)]),
+        None => {
+            let rows = text::wrap(&verdict, width, "", "  ").into_iter();
+            lines.extend(rows.map(|row| Span::styled(row, symbol.style).into()));
+        }
     }
 
-    let mut line = theme.headline(symbol, &verdict, "");
-    let indent = " ".repeat(line.width() + 1);
-    let mut rows = text::wrap(&paragraph, width, &indent, "  ");
-    text::truncate_lines(&mut rows, MAX_RESULT_ROWS, width);
-
-    let mut rows = rows.into_iter();
-    line.extend(rows.next().map(|first| format!(" {}", first.trim_start()).into()));
-    std::iter::once(line).chain(rows.map(Line::from)).collect()
+    // The pages of the cluster and the drill are the evidence, and need their rows.
+    let shows_evidence = matches!(prediction.question.step, Step::Verify | Step::Drill);
+    if !shows_evidence || prediction.is_right() != Some(true) {
+        let reason = predictions::reason(cx, prediction).unwrap_or_default();
+        let mut rows = text::wrap(&format!("{}. {reason}", observed.evidence), width, "", "");
+        text::truncate_lines(&mut rows, MAX_EXPLANATION_ROWS, width);
+        lines.extend(rows.into_iter().map(Line::from));
+    }
+    lines
 }

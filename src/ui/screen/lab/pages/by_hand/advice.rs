@@ -18,7 +18,7 @@ use crate::{
         run_view::node_steps::StepState,
         script::Step,
         training::{
-            checklist::{checklist_item, start_note},
+            checklist::checklist_item,
             feedback::{Feedback, has_mistake},
             lesson::Block,
         },
@@ -123,34 +123,6 @@ fn risks_of_last_step(
     lines
 }
 
-/// What this node's start means for the quorum, and where to continue. Without `has_room`, a node
-/// that has yet to start gets no note.
-pub(super) fn on_start(
-    page: &ByHand,
-    cx: &Context,
-    theme: &Theme,
-    width: usize,
-    has_room: bool,
-) -> Vec<Line<'static>> {
-    let Some(state) = page.step_state(cx).filter(|_| page.step() == Some(Step::Start)) else {
-        return Vec::new();
-    };
-    let run = &cx.run;
-    let is_waiting = state == StepState::WaitsForQuorum;
-
-    let mut lines = Vec::new();
-    if (is_waiting || (has_room && state == StepState::Open))
-        && let Some(note) =
-            start_note(run.waiting_members(), run.started_members(), run.nodes.len(), is_waiting)
-    {
-        lines = wrapped(&note, theme.plain, width);
-    }
-    if let Some((number, node)) = page.next_node(cx).filter(|_| !page.is_replay()) {
-        lines.extend(wrapped(&format!("Next: Ctrl-Y {number} opens {node}."), theme.strong, width));
-    }
-    lines
-}
-
 pub(super) fn wrapped(text: &str, style: Style, width: usize) -> Vec<Line<'static>> {
     text::wrap(text, width, "", "").into_iter().map(|row| Span::styled(row, style).into()).collect()
 }
@@ -162,7 +134,7 @@ fn done_lines(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<L
         page.tasks(cx).into_iter().flat_map(|task| Feedback(&task.differences).risk().skip(1));
     let mut lines: Vec<_> = risks.flat_map(|risk| paragraph(risk, theme.warn, width)).collect();
 
-    let done = format!("All done. {}", theme.key_hint(page.continue_hint()));
+    let done = format!("All done. {}", theme.key_hint(page.continue_hint(cx)));
     lines.extend(paragraph(&done, theme.strong, width));
     lines
 }

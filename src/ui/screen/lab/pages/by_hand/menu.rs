@@ -53,6 +53,9 @@ impl ByHand {
     fn menu_entries(&self, cx: &Context, lab: &LabState) -> Vec<(MenuEntry, String)> {
         let is_over = self.done(cx, lab) || !cx.running();
         let mut entries = Vec::new();
+        if self.open_question(cx).is_some() {
+            entries.push((MenuEntry::Predict, "Make your prediction".to_owned()));
+        }
         if is_over {
             entries.push((MenuEntry::Continue, "Continue".to_owned()));
         }
@@ -60,9 +63,6 @@ impl ByHand {
             if self.shell.ended.is_some() { "Open a new shell" } else { "Back to the shell" };
         entries.push((MenuEntry::Shell, shell.to_owned()));
 
-        if self.open_question(cx).is_some() {
-            entries.push((MenuEntry::Predict, "Make your prediction".to_owned()));
-        }
         if let Some(hint @ (Hint::Hint | Hint::Line)) = self.next_hint(cx, lab)
             && (self.open_task(cx).is_some() || self.tasks(cx).is_empty())
         {
@@ -116,7 +116,7 @@ impl ByHand {
     }
 
     /// The node can move on while the menu is open.
-    fn ask_question(&self, cx: &mut Context) -> Vec<Effect> {
+    pub(super) fn ask_question(&self, cx: &mut Context) -> Vec<Effect> {
         let Some(question) = self.open_question(cx) else {
             cx.notice = Some(predictions::TOO_LATE.to_owned());
             return Vec::new();

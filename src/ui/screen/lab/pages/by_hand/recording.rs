@@ -24,6 +24,7 @@ const MIN_INTERVAL: Duration = Duration::from_millis(100);
 /// A base64 word of this length is treated as a secret. A full line of a PEM file has 64
 /// characters.
 const MIN_SECRET_LENGTH: usize = 40;
+pub(super) const ENDED: &str = "The recording has ended. In a shell, F2, then o, starts another.";
 const NOT_RECORDED: &str = "(not recorded)";
 const ALTERNATE_SCREEN: &[u8] = b"\x1b[?1049h";
 /// nano's prompt, and its two rows of keys.

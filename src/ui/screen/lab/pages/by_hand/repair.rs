@@ -42,7 +42,7 @@ pub(super) fn draw(
             Some(next) => format!("Done here. {} is next.", next.name),
             None => "All done.".to_owned(),
         };
-        let keys = theme.key_hint(page.continue_hint());
+        let keys = theme.key_hint(page.continue_hint(cx));
         writer.line(Span::styled(format!("{done} {keys}"), theme.strong));
     } else {
         writer.lines(advice);

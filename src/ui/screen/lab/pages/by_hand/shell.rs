@@ -203,7 +203,8 @@ impl ByHand {
     ) -> Vec<Effect> {
         let is_at_prompt = self.shell.terminal.prompt().is_some();
         if key.code == KeyCode::Enter && is_at_prompt && self.done(cx, lab) {
-            return self.leave(cx, lab);
+            let has_question = self.open_question(cx).is_some();
+            return if has_question { self.ask_question(cx) } else { self.leave(cx, lab) };
         }
 
         self.keys = KeyOwner::Shell;

@@ -19,8 +19,8 @@ use crate::{
 /// The length of a lesson's beginning, in cells. The menu leads to the rest.
 const LESSON_CELLS: usize = 210;
 
-/// With fewer rows, a result and the next question are both shortened, for the checklist's sake.
-const ROWS_FOR_RESULT_AND_QUESTION: usize = 10;
+/// A verdict stays at least this long, whatever the user types, and the next question waits for it.
+const VERDICT_MS: u64 = 8000;
 
 /// The steps whose texts the user has had on the screen.
 #[derive(Debug, Default)]
@@ -45,27 +45,21 @@ impl ByHand {
             .step()
             .filter(|step| !self.read.lessons.contains(step) && !self.is_correcting(cx))?;
         let is_known = lab.earlier.finished.iter().any(|(_, done)| *done == step);
-        let has_room = self.unread_result(cx).is_none() || !self.lesson_covers_shell(cx, lab);
+        // At Start, the count of the members and their picture need the rows.
+        let has_room = self.unread_result(cx).is_none()
+            || (step != Step::Start && !self.lesson_covers_shell(cx, lab));
         (has_room && !is_known && !self.is_replay() && !predictions::awaits_answer(cx, lab, step))
             .then_some(step)
     }
 
     fn unread_result<'a>(&self, cx: &'a Context) -> Option<&'a Prediction> {
-        let last = cx
-            .run
-            .predictions
-            .all()
-            .iter()
-            .rfind(|asked| asked.observed.is_some())
-            .filter(|last| last.predicted.is_some())?;
-        let step = last.question.step;
-        // A log has no keys, so a replay shows the result until a second node has done the step.
-        let is_unread = if self.is_replay() {
-            cx.run.is_followed && cx.run.nodes.iter().filter(|node| node.is_past(step)).count() == 1
-        } else {
-            !self.read.results.contains(&step)
-        };
-        (is_unread && !self.is_correcting(cx)).then_some(last)
+        let last = cx.run.predictions.all().iter().rfind(|asked| asked.observed.is_some())?;
+        let is_new = cx.run_ms() < last.observed_ms?.saturating_add(VERDICT_MS);
+        // A log has no keys, so only the time ends a verdict in a replay.
+        let stays = !self.is_replay()
+            && !self.read.results.contains(&last.question.step)
+            && self.open_question(cx).is_none();
+        ((is_new || stays) && !self.is_correcting(cx)).then_some(last)
     }
 
     pub(super) fn mark_as_read(&mut self, cx: &Context, lab: &LabState) {
@@ -76,8 +70,8 @@ impl ByHand {
     }
 }
 
-/// The result of the last prediction, and then the next question or its lesson. Those two are
-/// shortened to fit into `height`.
+/// The verdict on the last prediction or else the next question, and then the step's lesson. The
+/// question and the lesson are shortened to fit into `height`.
 pub(super) fn paragraphs(
     page: &ByHand,
     cx: &Context,
@@ -91,37 +85,33 @@ pub(super) fn paragraphs(
         return paragraphs;
     }
 
-    let is_crowded = height < ROWS_FOR_RESULT_AND_QUESTION
-        && page.unread_result(cx).is_some()
-        && page.open_question(cx).is_some();
     if let Some(result) = page.unread_result(cx) {
-        let question = wrapped(&result.question.text, theme.dim, width);
-        let verdict = predictions::view::result_lines(cx, result, theme, width);
-        let has_room = !is_crowded && question.len() + verdict.len() <= height;
-        paragraphs.push(if has_room { [question, verdict].concat() } else { verdict });
-    }
-    let rows_left = height.saturating_sub(paragraphs.concat().len());
-    if let Some(question) = page.open_question(cx) {
-        let keys = if predictions::is_required(cx, lab, question.step) {
-            " Required: press F2."
-        } else {
-            " Answer with F2."
+        paragraphs.push(predictions::view::result_lines(cx, result, theme, width));
+    } else if let Some(question) = page.open_question(cx) {
+        let is_required = predictions::is_required(cx, lab, question.step);
+        let keys = match (page.done(cx, lab), is_required) {
+            (true, _) => "",
+            (false, true) => " Required: F2, Enter.",
+            (false, false) => " F2, then Enter.",
         };
         let badge = theme.badge("PREDICT", theme.busy);
         let mut lines = vec![Line::from(vec![badge.clone(), theme.muted(keys)])];
         lines.extend(wrapped(&question.text, theme.strong, width));
-        if is_crowded || lines.len() > rows_left {
+        if lines.len() > height {
             // The menu leads to the whole question.
             let key = theme.muted(" F2 ");
             let text = text::fit(&question.text, width.saturating_sub(badge.width() + key.width()));
             lines = vec![Line::from(vec![badge, key, Span::styled(text, theme.strong)])];
-            lines.truncate(rows_left);
+            lines.truncate(height);
         }
-        paragraphs.push(lines);
-    } else if let Some(step) = page.unread_lesson(cx, lab).filter(|_| rows_left > 0) {
+        return vec![lines];
+    }
+
+    let rows_left = height.saturating_sub(paragraphs.concat().len());
+    if let Some(step) = page.unread_lesson(cx, lab).filter(|_| rows_left > 0) {
         let lesson = lesson::of(cx, step);
-        let rows = LESSON_CELLS.div_ceil(width.max(1)).min(rows_left - 1);
         let mut lines = wrapped(lesson.headline, theme.strong, width);
+        let rows = LESSON_CELLS.div_ceil(width.max(1)).min(rows_left.saturating_sub(lines.len()));
         lines.extend(lesson::first_sentences(&lesson.purpose, theme, width, rows));
         paragraphs.push(lines);
     }

@@ -51,7 +51,7 @@ pub(super) fn draw(
 
     let mut advice = advice(exercise, cx, lab, theme, writer.width());
     if page.done(cx, lab) {
-        advice.push(Line::styled(theme.key_hint(page.continue_hint()), theme.strong));
+        advice.push(Line::styled(theme.key_hint(page.continue_hint(cx)), theme.strong));
     }
 
     // In a small window, the steps around the open one are enough.

@@ -11,7 +11,7 @@ use ratatui::{
 };
 
 use super::{
-    ByHand, advice, checklist, layout::Areas, menu, mode::Mode, progress, repair, teaching,
+    ByHand, advice, checklist, layout::Areas, menu, mode::Mode, progress, quorum, repair, teaching,
     terminal, tutorial,
 };
 use crate::{
@@ -34,12 +34,14 @@ use crate::{
             text::{self, cells},
         },
         lab::{LabState, repair_shell},
-        run::widgets::lesson,
+        run::widgets::{cluster_panel, lesson},
     },
 };
 
 /// Shown in place of the shell in a replay.
 const NOT_RECORDED: &str = "This shell was not recorded.";
+/// The rows that a checklist and its texts can fill before they are shortened for the picture.
+const ROWS_ABOVE_PICTURE: usize = 13;
 
 pub(crate) fn draw(
     page: &ByHand,
@@ -71,9 +73,16 @@ pub(crate) fn draw(
         // Only the current task and the texts about it can take rows from the shell's half.
         let rows = (areas.checklist.height + areas.shell.height)
             .saturating_sub(buf.area.height / 2 + FRAME_ROWS);
-        let lines =
-            step_lines(page, cx, lab, theme, step, areas.with_checklist_rows(rows.min(limit)));
+        let mut room = areas.with_checklist_rows(rows.min(limit));
+        room.checklist = quorum::split(page, cx, lab, room, ROWS_ABOVE_PICTURE).0;
+        let lines = step_lines(page, cx, lab, theme, step, room);
         areas = areas.with_checklist_rows(cells(lines.len()).min(limit));
+
+        let picture;
+        (areas.checklist, picture) = quorum::split(page, cx, lab, areas, lines.len());
+        if !picture.is_empty() {
+            cluster_panel::draw(cx, theme, picture, buf);
+        }
         Some(lines)
     } else {
         None
@@ -187,9 +196,10 @@ fn step_lines(
     let note = if page.is_setup() { Vec::new() } else { step_note(cx, step) };
     let mut advice = advice::lines(page, cx, lab, theme, &note, width);
     if advice.is_empty() {
-        advice = advice::on_start(page, cx, theme, width, areas.is_side_by_side());
+        advice = quorum::note(page, cx, lab, theme, width, areas.is_side_by_side());
     }
-    let needed = checklist::lines(page, cx, lab, theme, width, 0).len() + advice.len();
+    let gaps = gap.len() * (1 + usize::from(!advice.is_empty()));
+    let needed = checklist::lines(page, cx, lab, theme, width, 0).len() + advice.len() + gaps;
     let teaching = teaching::paragraphs(page, cx, lab, theme, width, height.saturating_sub(needed));
 
     let mut paragraphs: Vec<_> = std::iter::once(advice).chain(teaching).collect();
@@ -227,7 +237,7 @@ pub(super) fn next_task(
             if lines.is_empty() || (page.shell.mistake.is_some() && !is_editing) {
                 lines.extend(advice::lines(page, cx, lab, theme, &[], width));
             }
-            if lines.is_empty() { advice::on_start(page, cx, theme, width, false) } else { lines }
+            if lines.is_empty() { quorum::note(page, cx, lab, theme, width, false) } else { lines }
         }
     }
 }

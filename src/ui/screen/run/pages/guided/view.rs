@@ -40,7 +40,9 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     let (_, rest) = split_top(rest, u16::from(spare_rows > 0));
     step_panels::draw(cx, theme, Some(step), panels, buf);
 
-    if !progress::is_tall(area) || !progress::has_picture(cx, step) {
+    // The picture counts toward the quorum, which would answer a question about it.
+    let is_covered = cx.additions.lesson_cover.is_some();
+    if is_covered || !progress::is_tall(area) || !progress::has_picture(cx, step) {
         return draw_lesson(cx, step, theme, rest, buf);
     }
     let (main, side) = split_right(rest, progress::side_width(area.width));
