@@ -7,16 +7,20 @@ mod checklist;
 mod emulator;
 mod encoding;
 mod help;
+mod key_hints;
 mod last_command;
 mod layout;
 mod menu;
 pub(crate) mod mode;
+mod next_command;
 mod progress;
 mod quorum;
 mod recording;
 mod repair;
 mod setup;
 mod shell;
+mod status_line;
+mod tasks;
 mod teaching;
 pub(crate) mod terminal;
 mod tutorial;
@@ -29,24 +33,16 @@ use ratatui::buffer::Buffer;
 
 pub use self::{emulator::Emulator, shell::Shell};
 use self::{
-    emulator::InputState,
-    encoding::encode_paste,
     menu::MenuEntry,
     mode::{KeyOwner, Mode},
 };
 use crate::{
-    base::words::{list, number},
     cluster::MemberName,
     logic::{
-        findings::{Finding, FindingId, placeholder},
-        record::{By, Event, Hint, Intent, StepOutcome, TaskOutcome, guidance::Part},
-        run_view::{
-            guidance::Checklist,
-            node::{Link, NodeState, TaskState, WatchState},
-            node_steps::StepState,
-        },
+        record::{By, Event, Hint, Intent, TaskOutcome},
+        run_view::node::NodeState,
         script::Step,
-        training::{checklist::is_listed, exercise::Repair, feedback::Feedback},
+        training::exercise::Repair,
     },
     runtime::engine::RunCommand,
     ui::screen::{
@@ -54,20 +50,13 @@ use crate::{
             Context, Destination, Exit, Focus, HandOver, Page, PageId, StepStatus, breadcrumbs,
             dialog::shared::SharedDialog,
         },
-        kit::{
-            Command, KeyHint, Parts, RowWriter, Theme, layout::MIN_WIDTH_FOR_SIDEBAR,
-            panel::FRAME_COLUMNS,
-        },
+        kit::{Command, KeyHint, Parts, RowWriter, Theme},
         lab::{
             Effect, LabState,
             exercise::help as exercise_help,
             repair_shell::{self, RepairShell},
         },
-        run::{
-            hand_over,
-            problems::{Problem, problems},
-            widgets::lesson,
-        },
+        run::{hand_over, widgets::lesson},
     },
 };
 
@@ -236,230 +225,6 @@ impl ByHand {
         }
     }
 
-    /// The node that the step is done on.
-    pub fn node<'a>(&self, cx: &'a Context) -> Option<&'a NodeState> {
-        cx.run.node(self.node.as_ref()?)
-    }
-
-    /// The step's tasks on this node, in order.
-    pub fn tasks<'a>(&self, cx: &'a Context) -> Vec<&'a TaskState> {
-        let (Some(node), Some(step)) = (self.node(cx), self.step()) else { return Vec::new() };
-        node.tasks.iter().filter(|task| cx.run.is_planned(&node.plan.name, step, task)).collect()
-    }
-
-    /// The tasks on the checklist: all but quorate's own bookkeeping.
-    pub fn listed_tasks<'a>(&self, cx: &'a Context) -> Vec<&'a TaskState> {
-        let is_setup = cx.run.changes.is_empty();
-        let mut tasks = self.tasks(cx);
-        tasks.retain(|task| is_listed(&task.plan.id, self.is_automatic(cx, task), is_setup));
-        tasks
-    }
-
-    fn checklist<'a>(&self, cx: &'a Context) -> Option<&'a Checklist> {
-        cx.run.guidance.checklist(self.node.as_ref()?, self.step()?)
-    }
-
-    fn is_automatic(&self, cx: &Context, task: &TaskState) -> bool {
-        self.checklist(cx).is_some_and(|checklist| checklist.is_automatic(&task.plan.id.name))
-    }
-
-    /// Whether the probe results are up to date: the node is connected, and its probes have run.
-    fn has_current_results(&self, cx: &Context) -> bool {
-        let is_lost = self.node(cx).is_some_and(|node| matches!(node.link, Link::Lost(_)));
-        // In a change to an existing cluster, a finished step is probed again only while the user
-        // does it by hand. Otherwise, its results are stale.
-        let is_past =
-            !cx.run.changes.is_empty() && self.ended(cx) && self.watch_state(cx).is_none();
-        !is_lost && !is_past && self.checklist(cx).is_some_and(|checklist| checklist.is_checked)
-    }
-
-    /// The correction of the mistake that is shown, or else the first open task's command.
-    fn next_command(&self, cx: &Context) -> Option<String> {
-        if !self.has_current_results(cx) {
-            return None;
-        }
-
-        let mistake = checklist::first_mistake(self, cx);
-        let repair =
-            mistake.and_then(|task| Feedback(&task.differences).command()).map(str::to_owned);
-        if let Some(command) = self.correction(cx).or(repair) {
-            return Some(command);
-        }
-
-        let task = mistake.or(self.open_task(cx))?;
-        let usual = self.checklist(cx)?.command(&task.plan.id.name);
-        Feedback(&task.differences).command().or(usual).map(str::to_owned)
-    }
-
-    /// The script of the first open task. `None` if quorate does that task itself, or if the script
-    /// has a placeholder for a file from this computer.
-    fn next_script(&self, cx: &Context) -> Option<String> {
-        if !self.has_current_results(cx) {
-            return None;
-        }
-        let is_placeholder = |line: &str| line.starts_with('<') && line.ends_with("…>");
-        let task = self.open_task(cx).filter(|task| !self.is_automatic(cx, task))?;
-        let script = &task.plan.change;
-        // A subshell keeps `set -e` and `exit` from ending the user's shell.
-        (!script.lines().any(is_placeholder)).then(|| format!("(\n{script})"))
-    }
-
-    /// The first task still to do.
-    pub fn open_task<'a>(&self, cx: &'a Context) -> Option<&'a TaskState> {
-        let tasks = match self.step_state(cx) {
-            Some(StepState::WaitsForQuorum) => self.listed_tasks(cx),
-            _ => self.tasks(cx),
-        };
-        tasks.into_iter().find(|task| !task.has_passed)
-    }
-
-    /// The state of the checks, while the step is being checked.
-    pub fn watch_state<'a>(&self, cx: &'a Context) -> Option<&'a WatchState> {
-        let watch = self.node(cx)?.watch.as_ref()?;
-        (Some(watch.step) == self.step() && cx.accepts_commands()).then_some(watch)
-    }
-
-    /// Whether the step has ended with all its tasks done, by hand or by quorate. In a setup by
-    /// hand, only the last step counts.
-    pub fn done(&self, cx: &Context, lab: &LabState) -> bool {
-        // Unless the run follows the user, a replay stays at a step that is done.
-        if self.is_setup() && (!self.is_replay() || cx.run.is_followed) {
-            return self.step() == Some(Step::Verify)
-                && cx.run.is_verified_by_hand()
-                && checklist::first_mistake(self, cx).is_none();
-        }
-
-        let tasks = self.tasks(cx);
-        // Verify changes nothing, so it is done as soon as every check passes.
-        let finished = self.ended(cx) || self.step() == Some(Step::Verify);
-        let is_step_done = finished
-            && self.has_current_results(cx)
-            && !tasks.is_empty()
-            && tasks.iter().all(|task| task.has_passed);
-        is_step_done || repair_shell::is_done(cx, lab)
-    }
-
-    /// Whether the step has succeeded or failed on this node. From then on, it is only checked.
-    fn ended(&self, cx: &Context) -> bool {
-        let (Some(node), Some(step)) = (self.node(cx), self.step()) else { return false };
-        // A change can take a node through the same step twice. While guided mode waits for this
-        // node to do the step, its outcome is from an earlier round.
-        let waits = |part: &Part| part.step == step && part.nodes.contains(&node.plan.name);
-        node.outcome(step).is_some() && !cx.run.guidance.part().is_some_and(waits)
-    }
-
-    /// The keys to press once the step is done.
-    pub fn continue_hint(&self, cx: &Context) -> &'static str {
-        let has_prompted = self.in_shell() && self.shell.has_root_prompt.is_some();
-        if has_prompted && self.shell.terminal.input_state() == InputState::Running {
-            return "A command still runs. Ctrl-C ends it.";
-        }
-
-        match self.return_to {
-            _ if self.open_question(cx).is_some() => "Press Enter to make your prediction.",
-            PageId::Cluster => "Press Enter to go back.",
-            _ => "Press Enter to continue.",
-        }
-    }
-
-    fn describe_cut_table(&self, cx: &Context) -> String {
-        let table =
-            usize::from(self.shell.terminal.screen().size().1) + self.shell.terminal.cut_columns();
-        let needed = table + usize::from(FRAME_COLUMNS);
-        if needed <= usize::from(cx.window.0) {
-            "The table is cut. Enlarge the shell, and list the members again.".to_owned()
-        } else {
-            format!(
-                "The table is cut: it needs {needed} columns. Without `-w table`, you see it all."
-            )
-        }
-    }
-
-    /// How long the start of this member has been waiting for the others, such as `14 s`.
-    pub fn start_wait_time<'a>(&self, cx: &'a Context) -> Option<&'a str> {
-        self.watch_state(cx)?;
-        let mut mistakes = cx.run.mistakes(self.node.as_ref()?);
-        let waiting = mistakes.find(|mistake| mistake.id() == FindingId::StartWaits)?;
-        waiting.value(placeholder::duration)
-    }
-
-    /// The problems that the checks have found. A replay has those of the shell first.
-    fn problems<'a>(&self, cx: &'a Context) -> Vec<&'a Finding> {
-        let Some(node) = self.node(cx) else { return Vec::new() };
-        let findings = self.watch_state(cx).map_or_default(|watch| watch.mistakes.as_slice());
-        let findings = findings.iter().filter(|f| f.id != FindingId::StartWaits);
-        let recorded = if self.is_replay() { node.overheard.last() } else { None };
-        recorded.into_iter().chain(findings).collect()
-    }
-
-    /// Why quorate's own attempt at this step has failed: on this node, or else on another.
-    fn failure(&self, cx: &Context) -> Option<Problem> {
-        let step = self.step()?;
-        if !cx.run.nodes.iter().any(|node| node.outcome(step) == Some(StepOutcome::Failed)) {
-            return None;
-        }
-        problems(cx).into_iter().min_by_key(|problem| problem.node != self.node)
-    }
-
-    /// The members that a change has yet to start, if this one is waiting for them.
-    pub fn unstarted_peers(&self, cx: &Context) -> Vec<MemberName> {
-        if self.start_wait_time(cx).is_none() {
-            return Vec::new();
-        }
-        let part = cx.run.guidance.part().filter(|part| part.step == Step::Start);
-        let nodes = part.into_iter().flat_map(|part| &part.nodes);
-        nodes.filter(|node| Some(*node) != self.node.as_ref()).cloned().collect()
-    }
-
-    /// The step that `u` undoes: the one shown, or the one before it until the user types a command.
-    fn step_to_undo(&self, cx: &Context) -> Option<Step> {
-        let can_undo = cx.running() && !cx.run.was_running && cx.run.changes.is_empty();
-        let step = self.step().filter(|step| can_undo && step.has_tasks())?;
-
-        let is_untouched = self.step_state(cx) == Some(StepState::Open) && !self.has_worked_here;
-        let previous =
-            Step::BOOTSTRAP.into_iter().rfind(|other| *other < step && other.has_tasks());
-        Some(previous.filter(|_| is_untouched).unwrap_or(step))
-    }
-
-    /// The commands for the first open task.
-    fn command(&self, cx: &Context, lab: &LabState) -> Option<String> {
-        let line = repair_shell::next_command(cx, lab).or_else(|| self.next_command(cx));
-        line.or_else(|| self.next_script(cx))
-    }
-
-    /// Types the commands, for the user to read and to run with Enter.
-    fn type_command(&mut self, cx: &mut Context, lab: &mut LabState) -> Vec<Effect> {
-        self.keys = KeyOwner::Shell;
-        self.shell.terminal.scroll_to_end();
-        let Some(node) = self.node.clone() else { return Vec::new() };
-        if self.shell.can_answer_sudo() {
-            self.shell.terminal.on_input(b"\r");
-            return vec![Effect::TypeSudoPassword(node)];
-        }
-        if self.hides_command(cx, lab) {
-            return self.hint(cx, lab);
-        }
-
-        let Some(command) = self.command(cx, lab) else { return Vec::new() };
-        if let Some(reason) = reason_not_to_type(self.shell.terminal.input_state()) {
-            cx.notice = Some(format!("Not typed: {reason}"));
-            return Vec::new();
-        }
-
-        // Readline garbles a paste that is taller than the terminal, so a script goes line by line.
-        let bytes = encode_paste(&command, false);
-        self.shell.terminal.on_input(&bytes);
-
-        let task = self.open_task(cx).map(|task| task.plan.id.clone());
-        let mut effects = vec![
-            Effect::ShellInput(node.clone(), bytes),
-            record(Event::CommandTyped { node, task }),
-        ];
-        effects.extend(exercise_help::on_command_typed(cx, lab));
-        effects
-    }
-
     /// Stops the run; the screen closes once the run has ended. Asks first if quorate is at work.
     fn quit(&self, cx: &Context) -> Vec<Effect> {
         if !cx.running() {
@@ -506,161 +271,11 @@ impl ByHand {
         effects.push(next);
         effects
     }
-
-    fn enter_label(&self, cx: &Context, lab: &LabState) -> String {
-        match self.unstarted_peers(cx).len() {
-            0 if self.done(cx, lab) && self.return_to != PageId::Cluster => "continue".to_owned(),
-            0 => "back".to_owned(),
-            n => format!("start the other {}", number(n)),
-        }
-    }
-
-    /// The key that types the next command. While that command is hidden, the key gives help.
-    fn type_command_hint(&self, cx: &Context, lab: &LabState) -> Option<KeyHint> {
-        if self.shell.can_answer_sudo() {
-            return Some(KeyHint::new(&[Command::TypeCommand], "password"));
-        }
-
-        let is_shell_open = self.shell.has_output && self.shell.ended.is_none();
-        let has_work = !self.done(cx, lab) || self.correction(cx).is_some();
-        if !is_shell_open || !has_work || self.command(cx, lab).is_none() {
-            return None;
-        }
-
-        let label = match self.next_hint(cx, lab) {
-            Some(hint) if self.hides_command(cx, lab) => help::label(hint),
-            _ if self.shell.terminal.is_full_screen() => "",
-            _ if self.is_setup() && cx.columns() < MIN_WIDTH_FOR_SIDEBAR => "type it",
-            _ => "type it for me",
-        };
-        Some(KeyHint::new(&[Command::TypeCommand], label))
-    }
-
-    /// The keys that give help with a step, an exercise or a repair.
-    fn help_hints(&self, cx: &Context, lab: &LabState) -> Vec<KeyHint> {
-        let mut key_hints = Vec::new();
-        if self.watch_state(cx).is_some()
-            && self.open_task(cx).is_some()
-            && let Some(hint) = self.next_hint(cx, lab)
-        {
-            key_hints.push(KeyHint::new(&[Command::Hint], help::label(hint)));
-        }
-        if lab.shell.is_some()
-            && let Some(label) = exercise_help::next_label(cx, lab)
-        {
-            key_hints.push(KeyHint::new(&[Command::Hint], label));
-        }
-        if repair_shell::guided_repair(lab).is_some() && !self.done(cx, lab) {
-            key_hints.push(KeyHint::new(&[Command::Guided], "step by step"));
-        }
-        key_hints
-    }
-
-    /// The keys that act on the step's tasks.
-    fn checklist_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let mut key_hints = Vec::new();
-        if !self.tasks(cx).is_empty() {
-            key_hints.push(KeyHint::new(&[Command::Checks], "checks"));
-            if self.step_to_undo(cx).is_some() {
-                key_hints.push(KeyHint::new(&[Command::Undo], "undo"));
-            }
-            if !cx.hides_commands() {
-                key_hints.push(KeyHint::new(&[Command::Script], "commands"));
-            }
-        }
-        if self.watch_state(cx).is_some() {
-            key_hints.push(KeyHint::new(&[Command::Retry], "check again"));
-        }
-        key_hints
-    }
-
-    /// The status line about the step on the node called `name`.
-    fn step_status(&self, cx: &Context, lab: &LabState, name: &str) -> String {
-        if self.done(cx, lab) {
-            let by_user = match (self.node(cx), self.step()) {
-                (Some(node), Some(step)) if node.by_hand.contains(&step) => " by you",
-                _ => "",
-            };
-            return format!("Done on {name}{by_user}. {}", self.continue_hint(cx));
-        }
-        if self.return_to == PageId::Cluster && cx.run.is_confirmed() && self.failure(cx).is_some()
-        {
-            return "Correct the cause here. To try again, press F2, then Enter.".to_owned();
-        }
-
-        let Some(watch) = self.watch_state(cx) else { return self.unwatched_status(cx, name) };
-        if watch.polled_ms.is_none() || !self.has_current_results(cx) {
-            return format!("Checking {name}, now and every 2 s.");
-        }
-
-        let tasks = self.listed_tasks(cx);
-        let done = tasks.iter().filter(|task| task.has_passed).count();
-        format!("{done} of {} done on {name}.", tasks.len())
-    }
-
-    /// The status line of a shell whose step is not being checked.
-    fn unwatched_status(&self, cx: &Context, name: &str) -> String {
-        let title = self.step().map_or("", Step::title);
-        if !self.shell.has_output {
-            format!("Opening a shell on {name}.")
-        } else if !cx.accepts_commands() {
-            format!("Your own shell on {name}. The run has ended.")
-        } else if self.step().is_some_and(|step| !step.can_be_manual()) {
-            format!("Your own shell on {name}. {title} only checks; it changes nothing.")
-        } else {
-            format!("Your own shell on {name}. quorate runs {title} there.")
-        }
-    }
 }
 
 impl Page<LabState> for ByHand {
     fn key_hints(&self, cx: &Context, lab: &LabState) -> Vec<KeyHint> {
-        let type_command = self.type_command_hint(cx, lab);
-        let resize = match (self.shell.terminal.is_full_screen(), self.is_enlarged) {
-            (true, _) => "",
-            (false, true) => "shrink",
-            (false, false) => "enlarge",
-        };
-        let resize = KeyHint::new(&[Command::Enlarge], resize);
-        if self.in_shell() {
-            let mut key_hints =
-                Vec::from_iter(self.is_setup().then(|| menu::machine_hint(cx, "Ctrl-Y ")));
-            if !self.shell.terminal.is_full_screen() {
-                key_hints.push(KeyHint::new(&[Command::PageUp], "scroll"));
-            }
-            let leave = if self.is_setup() { "menu" } else { "leave the shell" };
-            key_hints.push(KeyHint::new(&[Command::Focus], leave));
-            return key_hints.into_iter().chain(type_command).chain([resize]).collect();
-        }
-
-        let mut key_hints = if self.is_setup() {
-            menu::key_hints(cx)
-        } else {
-            let shell = if self.shell.ended.is_some() { "new shell" } else { "shell" };
-            vec![
-                KeyHint::new(&[Command::Enter], self.enter_label(cx, lab)),
-                KeyHint::new(&[Command::Focus], shell),
-            ]
-        };
-        key_hints.push(KeyHint::new(&[Command::PageUp, Command::PageDown], ""));
-        key_hints.extend(self.help_hints(cx, lab));
-        if lab.shell.is_some() && lab.fault().is_some() {
-            key_hints.push(menu::machine_hint(cx, ""));
-        }
-        key_hints.extend(self.recording_hint(cx));
-        key_hints.extend(type_command);
-        key_hints.extend(self.checklist_hints(cx));
-        key_hints.extend(self.shell.ended.is_none().then_some(resize));
-        key_hints.extend([
-            KeyHint::new(&[Command::Why], "why"),
-            KeyHint::new(&[Command::Log], ""),
-            KeyHint::new(&[Command::Back], "back"),
-            KeyHint::new(
-                &[Command::Quit],
-                if cx.running() && !self.is_setup() { "stop" } else { "quit" },
-            ),
-        ]);
-        key_hints
+        self.offered_keys(cx, lab)
     }
 
     fn handle_command(
@@ -725,40 +340,7 @@ impl Page<LabState> for ByHand {
     }
 
     fn status_line(&self, cx: &Context, lab: &LabState) -> String {
-        let name = self.node.as_ref().map_or_default(ToString::to_string);
-        if let Some(reason) = &self.shell.ended {
-            let keys = if self.is_setup() { "" } else { " Press Enter to go back." };
-            return format!("The shell on {name} {reason}.{keys}");
-        }
-        if self.shell.is_silent {
-            return format!("No connection to {name}. The shell and your typing are kept.");
-        }
-        if self.has_menu() {
-            return self.menu_status(cx, lab).to_owned();
-        }
-        if self.shell.terminal.cut_columns() > 0 {
-            return self.describe_cut_table(cx);
-        }
-
-        if lab.shell.is_some() {
-            return repair::status_line(cx, lab, &name);
-        }
-        if self.node(cx).is_some_and(|node| node.undoing.is_some()) {
-            return format!("Undoing it on {name}. The log shows each change.");
-        }
-        match (self.is_setup(), cx.running()) {
-            (false, _) => self.step_status(cx, lab, &name),
-            (true, false) => "The run has ended. Press F2, then Enter, for its result.".to_owned(),
-            (true, true) => {
-                let nodes = cx.run.nodes.iter().map(|node| &node.plan.name);
-                let lost: Vec<_> = nodes.filter(|node| self.lacks_connection(cx, node)).collect();
-                if lost.is_empty() {
-                    String::new()
-                } else {
-                    format!("No connection to {}.", list(&lost))
-                }
-            }
-        }
+        self.describe_status(cx, lab)
     }
 
     fn draw(&self, cx: &Context, lab: &LabState, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
@@ -800,18 +382,6 @@ impl Page<LabState> for ByHand {
     fn lesson(&self, _: &Context, lab: &LabState) -> Option<Step> {
         // The lessons of a setup would mislead in a repair. A guided repair has its own.
         self.step().or_else(|| repair_shell::guided_repair(lab).map(|_| Step::Members))
-    }
-}
-
-fn reason_not_to_type(state: InputState) -> Option<&'static str> {
-    match state {
-        InputState::EmptyPrompt => None,
-        InputState::Typing => Some("the line is not empty. Ctrl-C clears it."),
-        InputState::Password => Some("the shell is asking for your password."),
-        InputState::FullScreen => {
-            Some("leave this program first. Ctrl-X leaves nano, Ctrl-C watch, q less.")
-        }
-        InputState::Running => Some("a command is still running. Wait, or end it with Ctrl-C."),
     }
 }
 
