@@ -6,4 +6,5 @@ pub(crate) mod exercises;
 pub(crate) mod lab_page;
 pub(crate) mod predictions;
 pub(crate) mod recorded_shell;
+pub(crate) mod split;
 pub(crate) mod terms;

@@ -22,11 +22,17 @@ pub enum PredictionEvent {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AskedQuestion {
     pub step: Step,
-    /// In a drill, the number of members that the stop leaves down.
+    /// In a drill, the number of members that the stop leaves down. A split leaves none down.
     #[serde(default)]
     pub down: usize,
     pub text: String,
     pub answers: Vec<String>,
+}
+
+impl AskedQuestion {
+    pub fn is_about_split(&self) -> bool {
+        self.step == Step::Drill && self.down == 0
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,7 +3,7 @@
 use crate::logic::{
     record::{
         Event,
-        drill::DrillEvent,
+        drill::{DrillEvent, split::SplitEvent},
         prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
     },
     script::{Step, task_name},
@@ -56,7 +56,9 @@ impl Predictions {
                 task.step
             }
             Event::StepEnded { step, .. } if *step != Step::Drill => *step,
-            Event::Drill { what: DrillEvent::Stopping { .. } } => Step::Drill,
+            Event::Drill {
+                what: DrillEvent::Stopping { .. } | DrillEvent::Split(SplitEvent::Preparing(_)),
+            } => Step::Drill,
             _ => return,
         };
         if let Some(last) = self.0.last_mut().filter(|last| last.question.step == step) {

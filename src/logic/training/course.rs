@@ -162,10 +162,14 @@ impl Course {
         if names.is_empty() { "none".to_owned() } else { names.join(", ") }
     }
 
-    /// The first question for `step`, after which `down` members will have been stopped.
+    /// The first question for `step`, after which `down` members will have been stopped. In the
+    /// drill, that is none for the split.
     pub fn prediction(&self, step: Step, down: usize) -> Option<&Question> {
+        let is_split = step == Step::Drill && down == 0;
         let fits = |question: &&Question| {
-            question.before == step && question.down.is_none_or(|count| count == down)
+            question.before == step
+                && question.is_about_split() == is_split
+                && question.down.is_none_or(|count| count == down)
         };
         self.predictions.iter().find(fits)
     }

@@ -51,9 +51,16 @@ pub enum Watch {
     Writes,
     /// Whether the drill's client writes without a pause when the leader stops.
     InstantTakeover,
+    /// Whether the leader acknowledges a write after a split has cut it off from the quorum.
+    OldLeaderWrite,
 }
 
 impl Question {
+    /// Such a question is asked before the drill's split, and not before its stops.
+    pub(super) fn is_about_split(&self) -> bool {
+        matches!(self.source, Source::Watch(Watch::OldLeaderWrite))
+    }
+
     /// The question as it is shown and logged, before the stop that leaves `down` members down.
     pub fn ask(&self, down: usize, members: usize) -> AskedQuestion {
         let text = self.text(down, members);
@@ -79,13 +86,14 @@ mod tests {
     use crate::logic::training::course::Course;
 
     #[test]
-    fn start_verify_and_every_stop_have_a_short_question() {
+    fn start_verify_every_stop_and_the_split_have_a_short_question() {
         let steps = [(Step::Start, 0), (Step::Verify, 0)].into_iter();
-        for (step, down) in steps.chain((1..=4).map(|down| (Step::Drill, down))) {
+        for (step, down) in steps.chain((0..=4).map(|down| (Step::Drill, down))) {
             let question = Course::built_in().prediction(step, down).unwrap();
             let text = question.text(down, 7);
             assert!(text.len() <= 68 && !text.contains('{'), "{text}");
             assert!((2..=3).contains(&question.answers.len()), "{text}");
+            assert_eq!(question.is_about_split(), (step, down) == (Step::Drill, 0));
             if let Source::Watch(_) = question.source {
                 assert_eq!(question.answers, ["yes", "no"]);
             }

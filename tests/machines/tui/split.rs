@@ -53,7 +53,7 @@ fn ask_for_split(lab: &Lab) -> Session {
 fn split(lab: &Lab) -> (Session, Sides) {
     let mut session = ask_for_split(lab);
     for text in
-        ["its write timed out", "and writes work on its side", "stepped down", "which is stale"]
+        ["write timed out; it was", "and writes work on its side", "stepped down", "which is stale"]
     {
         session.wait_longer(text, STEP_TIMEOUT_FACTOR);
     }

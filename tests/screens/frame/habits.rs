@@ -305,7 +305,10 @@ fn until_a_plan_is_confirmed_repeated_enter_changes_no_real_machine() {
             return false;
         }
         // After a run, moving to a drill's stop or to a remedy is the deliberate choice.
-        if !matches!(model.page, PageId::Drill | PageId::Cluster | PageId::HOST_KEYS) {
+        if !matches!(
+            model.page,
+            PageId::Drill | PageId::Split | PageId::Cluster | PageId::HOST_KEYS
+        ) {
             dice.wander(model);
         }
         for _ in 0..12 {

@@ -115,6 +115,7 @@ pub(crate) fn page_states(page: PageId) -> Vec<Model> {
         PageId::Unreadable => vec![edits::unreadable()],
         PageId::Disposable => vec![disposable()],
         PageId::Keys => vec![missing_key()],
+        PageId::Split => crate::lab::split::states(),
         PageId::Drill => [10_900, 8_000, 12_000, 40_000, 157_000].map(drill).into(),
     }
 }

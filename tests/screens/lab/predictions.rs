@@ -39,8 +39,8 @@ pub(super) fn copied_course() -> &'static Course {
 }
 
 /// A screen with the engine's part: what the screen records goes into the log, and comes back.
-struct Lab {
-    model: Model,
+pub(super) struct Lab {
+    pub(super) model: Model,
     /// The rest of the recorded run, the next record last.
     future: Vec<Record>,
     log: Vec<Record>,
@@ -48,7 +48,7 @@ struct Lab {
 }
 
 impl Lab {
-    fn new(log: &str, mode: RunMode) -> Self {
+    pub(super) fn new(log: &str, mode: RunMode) -> Self {
         let mut model = Model::from(Context { window: (80, 24), mode, ..Context::default() });
         model.capabilities.refresh = true;
         let future = log.lines().rev().map(|line| serde_json::from_str(line).expect("a record"));
@@ -80,7 +80,7 @@ impl Lab {
         self.send(Msg::Redraw);
     }
 
-    fn send(&mut self, message: Msg) {
+    pub(super) fn send(&mut self, message: Msg) {
         if let Msg::Run(record) = &message {
             self.log.push(Record::clone(record));
         }
@@ -100,11 +100,11 @@ impl Lab {
         }
     }
 
-    fn press(&mut self, key: char) {
+    pub(super) fn press(&mut self, key: char) {
         self.send(Msg::Key(KeyCode::Char(key).into()));
     }
 
-    fn play_until(&mut self, is_last: impl Fn(&Event) -> bool) {
+    pub(super) fn play_until(&mut self, is_last: impl Fn(&Event) -> bool) {
         loop {
             let record = self.future.pop().expect("the event");
             let is_done = is_last(&record.event);
@@ -115,7 +115,7 @@ impl Lab {
         }
     }
 
-    fn play_until_shown(&mut self, text: &str) {
+    pub(super) fn play_until_shown(&mut self, text: &str) {
         while !ui_text(&self.model).contains(text) {
             assert!(!self.future.is_empty(), "{text}\n{}", ui_text(&self.model));
             self.play_until(|_| true);
@@ -134,11 +134,11 @@ impl Lab {
     }
 
     #[track_caller]
-    fn assert_shows(&self, text: &str) {
+    pub(super) fn assert_shows(&self, text: &str) {
         assert!(ui_text(&self.model).contains(text), "{text}\n{}", ui_text(&self.model));
     }
 
-    fn report(&self) -> String {
+    pub(super) fn report(&self) -> String {
         report::markdown(&self.log, report::Detail::Summary)
     }
 }

@@ -44,6 +44,7 @@ fn of_prediction(question: &Question) -> Value {
         Source::Script(script) => script.as_str(),
         Source::Watch(Watch::FirstMember) => "first-member",
         Source::Watch(Watch::InstantTakeover) => "instant-takeover",
+        Source::Watch(Watch::OldLeaderWrite) => "old-leader-write",
         Source::Watch(Watch::TestValue) => "test-value",
         Source::Watch(Watch::Writes) => "writes",
     };

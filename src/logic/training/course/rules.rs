@@ -119,12 +119,17 @@ fn timing_problem(question: &Question, earlier: &[Question]) -> Option<Problem> 
     if !is_drill && question.down.is_some() {
         return Some(("down", "only a question of the drill has `down`; remove it"));
     }
+    if question.is_about_split() && question.down.is_some() {
+        return Some(("down", "a split takes no member down; remove `down`"));
+    }
     if question.down == Some(0) {
         return Some(("down", "a stop takes at least one member down; write 1 or more"));
     }
 
     let is_hidden = earlier.iter().any(|first| {
-        first.before == question.before && first.down.is_none_or(|down| Some(down) == question.down)
+        first.before == question.before
+            && first.is_about_split() == question.is_about_split()
+            && first.down.is_none_or(|down| Some(down) == question.down)
     });
     is_hidden.then_some((
         "before",
@@ -147,9 +152,11 @@ fn source_problem(question: &Question) -> Option<Problem> {
     Some(match &question.source {
         Source::Script(_) | Source::Watch(Watch::FirstMember | Watch::TestValue) if is_drill => (
             "source",
-            "a question of the drill needs source.watch = \"writes\" or \"instant-takeover\"",
+            "a question of the drill needs source.watch = \"writes\", \"instant-takeover\" or \"old-leader-write\"",
         ),
-        Source::Watch(Watch::Writes | Watch::InstantTakeover) if !is_drill => {
+        Source::Watch(Watch::Writes | Watch::InstantTakeover | Watch::OldLeaderWrite)
+            if !is_drill =>
+        {
             ("source", "this watch answers only a question of the drill; use source.script")
         }
         Source::Watch(Watch::FirstMember) if question.before != Step::Start => {

@@ -1,5 +1,5 @@
 //! Predictions: in a lab, quorate asks the course's questions before the steps of a guided setup,
-//! and before each stop in the drill. The student's answer is compared with what the cluster then
+//! and before each stop and split in the drill. The student's answer is compared with what the cluster then
 //! does.
 //!
 //! A question is not modal: continuing without an answer skips it. Only the first choice of a step
@@ -12,7 +12,7 @@ pub(crate) mod view;
 pub(crate) use self::observe::on_script_ended;
 use super::{
     Effect, LabState,
-    pages::{Pages, drill},
+    pages::{Pages, drill, split},
 };
 use crate::{
     logic::{
@@ -61,13 +61,14 @@ pub(crate) enum Topic {
         /// Enter would make that stop. Until then, the last verdict stays in place of the question.
         is_selected: bool,
     },
+    Split,
 }
 
 impl Topic {
     fn step(self) -> Step {
         match self {
             Self::Setup { step, .. } | Self::Shell(step) => step,
-            Self::Drill { .. } => Step::Drill,
+            Self::Drill { .. } | Self::Split => Step::Drill,
         }
     }
 }
@@ -83,6 +84,7 @@ pub(crate) fn topic(cx: &Context, lab: &LabState, guided: &Guided, pages: &Pages
             down_after_stop: drill::down_after_stop(cx),
             is_selected: pages.drill.selects_stop(cx, lab),
         }),
+        PageId::Split => Some(Topic::Split),
         // Verify, the last step of a setup, ends on this page, so its result is shown here.
         PageId::Cluster => {
             let has_moved_on =
@@ -162,6 +164,7 @@ fn due_question(cx: &Context, lab: &LabState, topic: Topic) -> Option<AskedQuest
 fn down_after(cx: &Context, lab: &LabState, topic: Topic) -> Option<usize> {
     match topic {
         Topic::Drill { down_after_stop, .. } => down_after_stop,
+        Topic::Split => split::is_on_offer(cx).then_some(0),
         Topic::Setup { is_running: true, .. } => None,
         Topic::Setup { step, .. } | Topic::Shell(step) => {
             (is_first_setup(cx) && !has_begun(cx, lab, step)).then_some(0)
@@ -211,12 +214,18 @@ pub(crate) fn shown<'a>(
     // A result in a drill is about the members that were down then.
     let down = drill.map_or(0, |drill| drill.stopped().count());
     let result = if next.is_some_and(Prediction::is_pending) { None } else { of_step.next() };
+    let is_on_page = |prediction: &&Prediction| {
+        let has_split = drill.is_some_and(|drill| drill.split.is_some());
+        !prediction.question.is_about_split() || (matches!(topic, Topic::Split) && has_split)
+    };
     let result = result
-        .filter(|prediction| prediction.observed.is_some() && prediction.question.down == down);
+        .filter(|prediction| prediction.observed.is_some() && prediction.question.down == down)
+        .filter(is_on_page);
 
     // A stop that has not begun is no longer the predicted one once a member has returned.
     let has_premise = |next: &&Prediction| {
-        step != Step::Drill || next.has_begun || next.question.down == down + 1
+        let down_after = if matches!(topic, Topic::Split) { 0 } else { down + 1 };
+        step != Step::Drill || next.has_begun || next.question.down == down_after
     };
     // The member table must not appear below a question that is about to get its verdict.
     let next = next.filter(|next| cx.page != PageId::Cluster || !next.is_pending());
@@ -285,7 +294,7 @@ pub(crate) fn lesson_cover(
     match topic? {
         Topic::Setup { step, .. } => awaits_answer(cx, lab, step).then_some(ON_PAGE),
         Topic::Shell(step) => awaits_answer(cx, lab, step).then_some(IN_SHELL),
-        Topic::Drill { .. } => open_question(cx, lab, topic).map(|_| ON_PAGE),
+        Topic::Drill { .. } | Topic::Split => open_question(cx, lab, topic).map(|_| ON_PAGE),
     }
 }
 

@@ -55,7 +55,8 @@ pub fn has_panel(cx: &Context, live: &Live) -> bool {
 /// The member whose journal is shown. A stopped member's has only its own end, and no vote.
 pub fn node(cx: &Context) -> Option<&MemberName> {
     let selected = &cx.selected()?.plan.name;
-    let drill = cx.run.drill.as_ref().filter(|_| cx.page.is_drill() && !cx.is_node_picked);
+    let is_picked = cx.overlay.is_some() && cx.is_node_picked;
+    let drill = cx.run.drill.as_ref().filter(|_| cx.page.is_drill() && !is_picked);
     Some(drill.and_then(DrillState::witness).unwrap_or(selected))
 }
 

@@ -7,10 +7,13 @@ use crate::{
         words::{count, number},
     },
     logic::{
-        record::prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
+        record::{
+            drill::split::Reply,
+            prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
+        },
         run_view::{
             cluster::{ClusterHealth, MemberState},
-            drill::DrillState,
+            drill::{DrillState, split::SplitStage},
             node::NodeState,
         },
         script::Step,
@@ -51,6 +54,7 @@ pub(super) fn advance(cx: &Context, lab: &mut LabState) -> Option<Effect> {
         },
         Source::Watch(Watch::FirstMember) => observe_first_member(cx)?,
         Source::Watch(Watch::InstantTakeover) => observe_takeover(cx, asked.down)?,
+        Source::Watch(Watch::OldLeaderWrite) => observe_old_leader(cx)?,
         Source::Watch(Watch::TestValue) => observe_test_value(cx)?,
         Source::Watch(Watch::Writes) => observe_writes(cx, cx.run.drill.as_ref(), asked.down)?,
     };
@@ -136,6 +140,20 @@ fn observe_takeover(cx: &Context, down: usize) -> Option<ObservedAnswer> {
     Some(match drill?.gap {
         Some((ms, ..)) => yes_or_no(false, format!("Writes waited {} for {leader}", seconds(ms))),
         None => yes_or_no(true, format!("{leader} took over, and no write had to wait")),
+    })
+}
+
+/// Observes whether the leader that is cut off acknowledges a write; `None` until it has answered.
+fn observe_old_leader(cx: &Context) -> Option<ObservedAnswer> {
+    let split = cx.run.drill.as_ref().filter(|drill| !drill.ended).and_then(|d| d.split.as_ref());
+    let Some(split) = split.filter(|split| split.stage <= SplitStage::Cut) else {
+        return Some(unobserved("The split ended before the write had its answer"));
+    };
+    let leader = &split.sides.leader;
+    Some(match split.old_write?.reply? {
+        Reply::Acknowledged => yes_or_no(true, format!("{leader} acknowledged a write")),
+        Reply::TimedOut => yes_or_no(false, format!("A write to {leader} timed out")),
+        _ => unobserved(&format!("The client could not use {leader}")),
     })
 }
 

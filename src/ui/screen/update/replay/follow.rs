@@ -55,6 +55,13 @@ pub fn follow_replay(model: &mut Model) {
 }
 
 fn recorded_page(run: &RunView) -> PageId {
+    let last_question = run.predictions.all().last();
+    let has_moved_on = run.is_over || !run.exercise_events.is_empty() || run.was_unhealthy;
+    if last_question.is_some_and(|last| !last.has_begun && last.question.is_about_split())
+        && !has_moved_on
+    {
+        return PageId::Split;
+    }
     // The result of a drill stays visible until an exercise or the next run begins.
     if let Some(drill) = &run.drill
         && (!drill.ended || run.exercise_events.is_empty())
@@ -64,9 +71,7 @@ fn recorded_page(run: &RunView) -> PageId {
 
     if run.ended.is_some() {
         // The first question of a drill comes before the drill begins.
-        let awaits_drill =
-            run.predictions.all().last().is_some_and(|last| last.question.step == Step::Drill);
-        let has_moved_on = run.is_over || !run.exercise_events.is_empty() || run.was_unhealthy;
+        let awaits_drill = last_question.is_some_and(|last| last.question.step == Step::Drill);
         return if awaits_drill && !has_moved_on { PageId::Drill } else { PageId::Cluster };
     }
 

@@ -26,7 +26,8 @@ fn list(cx: &Context) -> Vec<AskedQuestion> {
     let answered: Vec<_> = asked.iter().map(|(step, _)| *step).collect();
     let steps =
         Step::BOOTSTRAP.into_iter().filter(|step| !answered.contains(step)).map(|step| (step, 0));
-    let drills = (1..=members).map(|down| (Step::Drill, down));
+    // The split, which takes no member down, follows the first stop.
+    let drills = [1, 0].into_iter().chain(2..=members).map(|down| (Step::Drill, down));
     let mut open: Vec<_> = steps
         .chain(drills)
         .filter_map(|(step, down)| {
@@ -74,10 +75,17 @@ pub(super) fn describe(cx: &Context) -> Vec<String> {
 
     let (in_drill, others): (Vec<_>, Vec<_>) =
         list(cx).into_iter().partition(|question| is_in_drill(cx, question));
-    let Some(last) = in_drill.last() else { return Vec::new() };
-    let members = count(last.down, "member");
-    let mut paragraphs = vec![format!("Stop {members} in one drill, and answer before each stop:")];
-    paragraphs.extend(in_drill.iter().map(|question| format!("· {}", question.text)));
+    let (splits, stops): (Vec<_>, Vec<_>) =
+        in_drill.into_iter().partition(AskedQuestion::is_about_split);
+    let mut paragraphs = Vec::new();
+    if let Some(last) = stops.last() {
+        let members = count(last.down, "member");
+        paragraphs.push(format!("Stop {members} in one drill, and answer before each stop:"));
+        paragraphs.extend(stops.iter().map(|question| format!("· {}", question.text)));
+    }
+    for split in splits {
+        paragraphs.push(format!("Split the network in the drill, and answer: {}", split.text));
+    }
     if !others.is_empty() {
         paragraphs.push(format!("Then answer {} here.", count(others.len(), "open question")));
     }

@@ -58,12 +58,12 @@ fn describe(split: &SplitState, what: &Happening) -> String {
             format!("{old} was sent a write, but had already stepped down")
         }
         Happening::WriteEnded(Reply::Acknowledged) => {
-            "its write was acknowledged, because a majority could store it again".to_owned()
+            format!("{old}'s write was acknowledged, because a majority could store it again")
         }
         Happening::WriteEnded(Reply::TimedOut) => {
-            "its write timed out; it was never acknowledged".to_owned()
+            format!("{old}'s write timed out; it was never acknowledged")
         }
-        Happening::WriteEnded(_) => "its write failed; it was never acknowledged".to_owned(),
+        Happening::WriteEnded(_) => format!("{old}'s write failed; it was never acknowledged"),
         Happening::Elected { node, term, takes_writes: true } => {
             format!("{node} was elected in term {term}, and writes work on its side")
         }
