@@ -1,5 +1,6 @@
 //! `quorate report --verify` with a class's files: one row for each, as a table, JSON and CSV.
 
+mod common_errors;
 mod nothing_lost;
 mod ownership;
 mod university;

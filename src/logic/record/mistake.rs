@@ -12,6 +12,9 @@ pub struct Mistake {
     pub work: Work,
     /// What was wrong, in one line and without the node's name. Untrusted: it can quote the node.
     pub reason: String,
+    /// The key of the wrong setting, or of the finding. Unlike `reason`, it has no values.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subject: Option<String>,
     /// The handout has this mistake, so it does not count.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_in_handout: bool,
@@ -29,6 +32,7 @@ impl Mistake {
             node,
             work,
             reason,
+            subject: None,
             is_in_handout: false,
             other_reasons: Vec::new(),
             is_symptom: false,

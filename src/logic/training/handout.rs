@@ -66,6 +66,7 @@ pub fn diagnosed_mistake(node: &MemberName, step: Step, found: &Diagnosis) -> Op
     (is_in_handout || is_symptom || is_command).then_some(Mistake {
         is_in_handout,
         is_symptom,
+        subject: Some(found.key.clone()),
         ..mistake
     })
 }
@@ -97,7 +98,8 @@ pub fn probed_mistakes(
             first.other_reasons.push(reason);
         } else {
             let work = Work::Step { step: task.step, task: Some(task.name.clone()) };
-            let mistake = Mistake::new(node.clone(), work, reason);
+            let subject = settings.get(index).map(|setting| setting.key.to_owned());
+            let mistake = Mistake { subject, ..Mistake::new(node.clone(), work, reason) };
             mistakes.push(Mistake { is_in_handout, is_symptom: feedback.is_symptom(), ..mistake });
         }
     }

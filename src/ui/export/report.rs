@@ -9,6 +9,7 @@ mod drill;
 mod effort;
 mod help;
 mod ids;
+mod labeled;
 pub mod marks;
 mod mistakes;
 pub mod name;

@@ -17,3 +17,13 @@ pub(super) fn cells(line: &str) -> Option<Vec<String>> {
     };
     Some(inside.split('|').map(strip_markup).collect())
 }
+
+/// The rows of the first table whose header begins with `columns`. A `|` in a cell becomes `¦`.
+pub(super) fn table_body(lines: &[&str], columns: &[&str]) -> impl Iterator<Item = Vec<String>> {
+    let is_header = move |line: &&&str| {
+        cells(line).is_some_and(|row| row.get(..columns.len()).is_some_and(|row| row == columns))
+    };
+    // The row below the header is the table's delimiter.
+    let body = lines.iter().skip_while(move |line| !is_header(line)).skip(2);
+    body.map_while(|line| cells(&line.replace("\\|", "¦")))
+}

@@ -1,6 +1,7 @@
 //! Many verified reports side by side, for marking a class.
 
 mod answer_sheet;
+mod common_errors;
 mod folders;
 mod spreadsheet;
 mod table;
@@ -17,6 +18,8 @@ pub use self::{
 };
 use super::{
     answers::{self, Writing},
+    mistakes::StatedMistake,
+    predictions::GradedPrediction,
     short_digest,
     statement::StatedWork,
     totals::Totals,
@@ -77,6 +80,10 @@ pub struct Row {
     pub waived: Option<String>,
     #[serde(skip)]
     fingerprint: Option<String>,
+    #[serde(skip)]
+    predictions: Vec<GradedPrediction>,
+    #[serde(skip)]
+    mistakes: Vec<StatedMistake>,
     /// How many other files share this row.
     #[serde(skip)]
     copies: usize,
@@ -180,6 +187,17 @@ impl Row {
         let text = |text: &Option<String>| text.as_deref().map(clean);
         let texts = |texts: &[String], limit| texts.iter().take(limit).map(|t| clean(t)).collect();
         let name = text(&student).or_else(|| text(&stated.submitted_by));
+        let predictions =
+            stated.predictions.iter().take(MAX_ITEMS).map(|graded| GradedPrediction {
+                question: clean(&graded.question),
+                answer: clean(&graded.answer),
+                is_right: graded.is_right,
+            });
+        let mistakes = stated.mistakes.iter().take(MAX_ITEMS).map(|mistake| StatedMistake {
+            place: clean(&mistake.place),
+            reason: clean(&mistake.reason),
+            kind: text(&mistake.kind),
+        });
         Self {
             has_own_token: student.is_some(),
             student: name.clone(),
@@ -194,6 +212,8 @@ impl Row {
             missing: stated.missing.as_deref().map(|missing| texts(missing, MAX_ITEMS)),
             unanswered: answers::unanswered(report, stated.totals.map(|totals| totals.questions)),
             waived: text(&stated.waived),
+            predictions: predictions.collect(),
+            mistakes: mistakes.collect(),
             course: text(&stated.course),
             course_version: text(&stated.course_version),
             cluster_id: Some(verdict.cluster),

@@ -2,7 +2,11 @@
 
 use itertools::Itertools;
 
-use super::super::markdown::{escape_markdown, row, table_header};
+use super::{
+    super::markdown::{escape_markdown, row, table_header},
+    cells::table_body,
+    labeled,
+};
 use crate::{
     base::sanitize,
     logic::{
@@ -13,6 +17,21 @@ use crate::{
 };
 
 const MAX_REASON_CHARS: usize = 200;
+/// Marking finds the table by these columns, which every version has.
+const COLUMNS: [&str; 3] = ["node", "in", "mistake"];
+/// Begins the line below the table, which has a word for each row.
+const KINDS_LABEL: &str = "Kinds, for marking:";
+const UNKNOWN_KIND: &str = "unknown";
+
+/// A row of the student's own mistakes. Untrusted.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct StatedMistake {
+    /// The title of the step or exercise.
+    pub place: String,
+    pub reason: String,
+    /// An ID that is the same on any node, and with any values. Up to 0.9, reports had none.
+    pub kind: Option<String>,
+}
 
 /// Each distinct mistake of the lab once, in the order in which they were caught.
 pub(super) fn list(runs: &[Run]) -> Vec<&Mistake> {
@@ -94,7 +113,7 @@ fn render_own(mistakes: &[&Mistake], exercises: &[ExerciseRecord]) -> String {
     if mistakes.is_empty() {
         return String::new();
     }
-    let mut out = format!("## Mistakes caught\n\n{}", table_header(&["node", "in", "mistake"]));
+    let mut out = format!("## Mistakes caught\n\n{}", table_header(&COLUMNS));
     for Mistake { node, work, reason, .. } in mistakes {
         let place = match work {
             Work::Step { step, .. } => step.title().to_owned(),
@@ -110,7 +129,42 @@ fn render_own(mistakes: &[&Mistake], exercises: &[ExerciseRecord]) -> String {
         let reason = sanitize::truncated_line(reason, MAX_REASON_CHARS);
         out.push_str(&row([node.as_str(), &place, &reason].map(escape_markdown)));
     }
-    out + "\n"
+
+    let mut kinds = mistakes.iter().map(|mistake| kind(mistake).unwrap_or(UNKNOWN_KIND.to_owned()));
+    format!("{out}\n{KINDS_LABEL} `{}`\n\n", kinds.join(" "))
+}
+
+/// The check that has caught the mistake, and its subject, as one word. Older logs lack the subject.
+fn kind(mistake: &Mistake) -> Option<String> {
+    let check = match &mistake.work {
+        Work::Step { step, task } => task.as_ref().map(|task| format!("{}.{task}", step.id())),
+        Work::Exercise { name, step: None } => Some(name.clone()),
+        Work::Exercise { name, step: Some(step) } => {
+            Some(format!("{name}.{}", step.saturating_add(1)))
+        }
+    };
+
+    // A setting's key is whatever the student has typed.
+    let is_plain = |ch: &char| ch.is_ascii_alphanumeric() || "./-_".contains(*ch);
+    let kind = check.iter().chain(&mistake.subject).join("/");
+    let kind: String = kind.chars().filter(is_plain).take(MAX_REASON_CHARS).collect();
+    (!kind.is_empty()).then_some(kind)
+}
+
+/// Reads what [`render`] has listed of the student's own mistakes.
+pub(super) fn read(lines: &[&str]) -> Vec<StatedMistake> {
+    let rows: Vec<_> = table_body(lines, &COLUMNS).collect();
+    // The checksums do not cover spaces, so the words may no longer line up with the rows.
+    let kinds = labeled::read(lines, KINDS_LABEL);
+    let kinds = kinds.filter(|kinds| kinds.split_whitespace().count() == rows.len());
+    let mut kinds = kinds.iter().flat_map(|kinds| kinds.split_whitespace());
+
+    let mistake = |row: Vec<String>| {
+        let kind = kinds.next().filter(|kind| *kind != UNKNOWN_KIND).map(str::to_owned);
+        let (_, place, reason) = row.into_iter().collect_tuple()?;
+        Some(StatedMistake { place, reason, kind })
+    };
+    rows.into_iter().filter_map(mistake).collect()
 }
 
 #[cfg(test)]
@@ -120,6 +174,23 @@ mod tests {
     fn caught(node: &str, task: &str, reason: &str) -> Mistake {
         let work = Work::Step { step: Step::Configure, task: Some(task.to_owned()) };
         Mistake::new(node.parse().unwrap(), work, reason.to_owned())
+    }
+
+    #[test]
+    fn kinds_are_read_back_only_while_they_line_up_with_the_rows() {
+        let typed = Some("ETCD_`NAME` |\n".to_owned());
+        let setting = Mistake { subject: typed, ..caught("n1", task_name::SETTINGS, "a") };
+        let command = Work::Step { step: Step::Install, task: None };
+        let old = Mistake::new("n1".parse().unwrap(), command, "b".to_owned());
+        let section = render(&[&old, &setting], &[]);
+        let kinds = |text: &str| -> Vec<_> {
+            read(&Vec::from_iter(text.lines())).into_iter().map(|mistake| mistake.kind).collect()
+        };
+
+        let expected = [None, Some("configure.settings/ETCD_NAME".to_owned())];
+        assert_eq!(kinds(&section), expected);
+        assert_eq!(kinds(&section.replace("unknown ", "unknown\n")), expected);
+        assert_eq!(kinds(&section.replace("unknown", "un known")), [None, None]);
     }
 
     #[test]

@@ -2,8 +2,23 @@
 
 use itertools::Itertools;
 
-use super::super::markdown::{escape_markdown, row, table_header};
+use super::{
+    super::markdown::{escape_markdown, row, table_header},
+    cells::table_body,
+    checksums::significant_text,
+};
 use crate::{logic::run_view::predictions::Prediction, runtime::history::runs::Run};
+
+/// Marking finds the table by these columns, which every version has.
+const COLUMNS: [&str; 5] = ["before", "question", "predicted", "the cluster", "result"];
+
+/// A prediction in a report that was either right or wrong. Untrusted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GradedPrediction {
+    pub question: String,
+    pub answer: String,
+    pub is_right: bool,
+}
 
 /// Each question whose step has begun, once. A later visit or drill can ask it again, so the first
 /// attempt with a result counts, or else the first one with an answer.
@@ -39,7 +54,7 @@ pub(super) fn summary(runs: &[Run]) -> Option<String> {
     (!results.is_empty()).then(|| counts.join(", "))
 }
 
-/// The symbol and the word for each result.
+/// The symbol and the word for each result. Marking reads the words, so they never change.
 const RESULTS: [(&str, &str); 4] =
     [("✓", "right"), ("✗", "wrong"), ("?", "not observed"), ("·", "skipped")];
 
@@ -60,7 +75,7 @@ pub(super) fn render(runs: &[Run]) -> String {
         return String::new();
     }
     let mut out = "## Predictions\n\n".to_owned();
-    out.push_str(&table_header(&["before", "question", "predicted", "the cluster", "result"]));
+    out.push_str(&table_header(&COLUMNS));
     for prediction in predictions {
         let observed = prediction.observed.as_ref().map(|observed| match &observed.answer {
             Some(answer) => format!("{answer}. {}.", observed.evidence),
@@ -77,4 +92,17 @@ pub(super) fn render(runs: &[Run]) -> String {
         out.push_str(&row(cells.map(escape_markdown)));
     }
     out + "\n"
+}
+
+/// Reads what [`render`] has listed, without the skipped and the unobserved ones.
+pub(super) fn read(lines: &[&str]) -> Vec<GradedPrediction> {
+    let [(_, right), (_, wrong), ..] = RESULTS;
+    let graded = |row: Vec<String>| {
+        let (_, question, answer, _, result) = row.into_iter().collect_tuple()?;
+        // The checksums do not cover the symbol.
+        let word = significant_text(&result);
+        let is_right = word == right;
+        (is_right || word == wrong).then_some(GradedPrediction { question, answer, is_right })
+    };
+    table_body(lines, &COLUMNS).filter_map(graded).collect()
 }

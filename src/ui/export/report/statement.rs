@@ -5,6 +5,8 @@ use itertools::Itertools;
 use super::{
     cells::cells,
     checksums::{self, BLANK_ROW},
+    mistakes::{self, StatedMistake},
+    predictions::{self, GradedPrediction},
     required::{MISSING_ROW, SEPARATOR, WAIVED_ROW},
     totals::Totals,
 };
@@ -17,7 +19,8 @@ pub(super) const CRITERIA_ROW: &str = "course criteria";
 pub(super) const FINGERPRINT_ROW: &str = "lab fingerprint";
 
 /// The work that a report states. A field is `None` if the report lacks its row. The course,
-/// totals, missing requirements and summary are read only from sections that match their checksums.
+/// totals, missing requirements, summary, predictions and mistakes are read only from sections that
+/// match their checksums.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StatedWork {
     /// The name that someone typed into a report without a student. Nothing checks it.
@@ -35,6 +38,8 @@ pub struct StatedWork {
     pub waived: Option<String>,
     /// The summary in the report's own words, for a report without totals.
     pub summary: Option<String>,
+    pub predictions: Vec<GradedPrediction>,
+    pub mistakes: Vec<StatedMistake>,
 }
 
 impl StatedWork {
@@ -76,6 +81,8 @@ impl StatedWork {
             missing: is_listed.then_some(missing),
             waived: values(WAIVED_ROW).next(),
             summary,
+            predictions: predictions::read(intact),
+            mistakes: mistakes::read(intact),
         }
     }
 }

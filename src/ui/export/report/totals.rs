@@ -6,8 +6,9 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use itertools::Itertools;
 use serde::Serialize;
+
+use super::labeled;
 
 const LABEL: &str = "Totals:";
 /// The value of a number that the logs do not have.
@@ -38,13 +39,9 @@ pub struct Totals {
 impl Totals {
     /// Finds the totals among `lines`, even if an editor has wrapped them.
     pub(super) fn read(lines: &[&str]) -> Option<Self> {
-        let start = lines.iter().position(|line| line.trim_start().starts_with(LABEL))?;
-        let paragraph = lines.iter().skip(start).take_while(|line| !line.trim().is_empty());
-        let text = paragraph.copied().join(" ");
-
-        let words = text.trim_start().strip_prefix(LABEL)?.split('`').nth(1)?.split_whitespace();
+        let text = labeled::read(lines, LABEL)?;
         let values: BTreeMap<_, _> =
-            words.map(|word| word.split_once('=')).collect::<Option<_>>()?;
+            text.split_whitespace().map(|word| word.split_once('=')).collect::<Option<_>>()?;
         if !values.keys().all(|key| key.starts_with(|c: char| c.is_ascii_lowercase())) {
             return None;
         }

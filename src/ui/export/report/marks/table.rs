@@ -6,7 +6,7 @@ use itertools::Itertools;
 use textwrap::{Options, WordSplitter};
 use unicode_width::UnicodeWidthStr;
 
-use super::{super::required::WAIVED_ROW, Relation, Row, SkippedCheck};
+use super::{super::required::WAIVED_ROW, Relation, Row, SkippedCheck, common_errors};
 use crate::base::{columns::Columns, words::count};
 
 const COLUMNS: [&str; 9] = [
@@ -22,6 +22,8 @@ const COLUMNS: [&str; 9] = [
 ];
 const LIMITS: &str =
     "? Cannot be checked: who was at the keyboard, help from elsewhere, and the answers.";
+const PREDICTIONS: &str =
+    "Predictions: right, of those asked. For \"complete\", wrong ones count too.";
 const SHARED_TOKENS: &str =
     "? Not checked: whose clusters these are. No token is derived from a name.";
 const MOSTLY_SHARED_TOKENS: &str =
@@ -30,7 +32,7 @@ const UNKNOWN: &str = "?";
 /// A longer name shifts only its own row.
 const MAX_COLUMN_WIDTH: usize = 30;
 
-/// The rows, and what is true of all of them.
+/// The rows, what is true of all of them, and what the class got wrong most often.
 pub fn table(rows: &[Row], max_width: usize) -> String {
     let mut out = rows_of_table(rows, max_width);
     out.push_str(&paragraph("", &conclusion(rows), max_width));
@@ -46,6 +48,11 @@ pub fn table(rows: &[Row], max_width: usize) -> String {
         ));
     }
     out.push_str(&paragraph("", LIMITS, max_width));
+
+    for ranking in common_errors::rankings(rows) {
+        let _ = writeln!(out, "\n{}", ranking.headline);
+        out.extend(ranking.lines.iter().map(|line| paragraph("  ", line, max_width)));
+    }
     out
 }
 
@@ -84,7 +91,12 @@ pub fn rows_of_table(rows: &[Row], max_width: usize) -> String {
             out.push_str(&paragraph("     ", &remark, max_width));
         }
     }
-    out + "\n"
+
+    out.push('\n');
+    if rows.iter().filter_map(|row| row.totals).any(|totals| totals.predictions_asked > 0) {
+        out.push_str(&paragraph("", PREDICTIONS, max_width));
+    }
+    out
 }
 
 /// Whether most tokens have no name in them, as on a university's machines.
@@ -130,8 +142,10 @@ fn cells(row: &Row) -> [String; 9] {
             procedures => format!("{} + {procedures}", totals.steps_by_hand),
         }),
         totals.map(|totals| totals.help_uses.to_string()),
-        totals
-            .map(|totals| format!("{} of {}", totals.predictions_right, totals.predictions_asked)),
+        totals.map(|totals| match totals.predictions_asked {
+            0 => "none".to_owned(),
+            asked => format!("{} of {asked} right", totals.predictions_right),
+        }),
         totals.map(|totals| totals.exercises_done.to_string()),
         row.unanswered.as_ref().map(|numbers| numbers.len().to_string()),
         Some(row.file.clone()),
