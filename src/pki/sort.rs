@@ -135,6 +135,12 @@ impl Sorted {
         }
     }
 
+    /// Whether the files include the key of a root CA.
+    #[must_use]
+    pub fn has_root_key(&self) -> bool {
+        self.roots.iter().any(|root| self.key_of(root).is_some())
+    }
+
     fn key_of(&self, leaf: &X509) -> Option<&PKey<Private>> {
         let public = leaf.public_key().ok()?;
         self.keys.iter().find(|key| public.public_eq(key))

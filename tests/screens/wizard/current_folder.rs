@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use crossterm::event::KeyCode;
 use quorate::{
     app::{certificates::sorting::FolderRequest, new_cluster::Source},
-    pki::{Authority, Subject},
+    pki::{Authority, Subject, sort::File},
     ui::screen::{
         Effect, Job, Model, Msg, PageId, update,
         wizard::{
@@ -18,7 +19,7 @@ use super::{
     certificates::{NOW, file, read},
     nodes::{log_in, press, typed},
 };
-use crate::{assert_shows, draw, snapshot};
+use crate::{assert_shows, draw, key, snapshot};
 
 /// The page has just opened, and has asked for the folder.
 fn looking() -> (Model, FolderRequest) {
@@ -34,18 +35,32 @@ fn looking() -> (Model, FolderRequest) {
     (model, request.expect("a look at the folder"))
 }
 
-/// Delivers the lab's three files, for the first `addresses`. Zero stands for an empty folder.
-fn deliver(model: &mut Model, request: FolderRequest, addresses: usize) {
+/// The lab's three files, for the first `addresses`, and then the CA's key.
+fn files(request: &FolderRequest, addresses: usize) -> [File; 4] {
+    files_with_names(request, addresses, Vec::new())
+}
+
+fn files_with_names(request: &FolderRequest, addresses: usize, dns: Vec<String>) -> [File; 4] {
     let ca = Authority::new("Kubernetes", NOW, 1825).expect("a CA");
     let ips = request.needs.iter().take(addresses).map(|(need, _)| need.address).collect();
-    let subject = Subject { common_name: "kubernetes".to_owned(), dns: Vec::new(), ips };
+    let subject = Subject { common_name: "kubernetes".to_owned(), dns, ips };
     let pair = ca.issue(&subject, NOW, 365).expect("a pair");
-    let files = [
+    [
         file("ca.pem", ca.cert_pem().expect("PEM")),
         file("kubernetes.pem", pair.cert_pem),
         file("kubernetes-key.pem", pair.key_pem.reveal().to_vec()),
-    ];
-    let contents = (addresses > 0).then(|| Box::new(read(&request, &files)));
+        file("ca-key.pem", ca.key_pem().expect("PEM").reveal().to_vec()),
+    ]
+}
+
+/// Delivers the lab's three files, for the first `addresses`. Zero stands for an empty folder.
+fn deliver(model: &mut Model, request: FolderRequest, addresses: usize) {
+    let files = files(&request, addresses.max(1));
+    deliver_files(model, request, if addresses > 0 { &files[..3] } else { &[] });
+}
+
+fn deliver_files(model: &mut Model, request: FolderRequest, files: &[File]) {
+    let contents = (!files.is_empty()).then(|| Box::new(read(&request, files)));
     let result = WizardResult::CurrentFolderRead { request: Box::new(request), contents };
     update(model, Msg::Done(result.into()));
 }
@@ -83,11 +98,99 @@ fn an_early_enter_creates_a_ca_only_if_the_folder_has_none() {
 fn an_address_that_the_files_leave_out_is_one_choice_away() {
     let (mut model, request) = looking();
     deliver(&mut model, request, 2);
-    assert_shows(&model, "▸ Use my files");
     assert_shows(&model, "Fix address");
-    press(&mut model, "\t\t\n");
+    press(&mut model, "\t\t\t\n");
     assert_eq!(model.page, PageId::NODES);
     assert_shows(&model, "▸ 192.0.2.3");
+}
+
+fn faulty() -> Model {
+    let (mut model, request) = looking();
+    deliver(&mut model, request, 2);
+    model
+}
+
+#[test]
+fn a_faulty_certificate_shows_its_cause_at_once_and_its_replacement_selects_the_lab() {
+    snapshot("certificates-here-faulty", faulty());
+
+    let mut model = faulty();
+    assert_shows(&model, "No certificate in this folder is for icc-etcd-3");
+    let request = match press(&mut model, "\n").pop() {
+        Some(Effect::Job(Job::Wizard(WizardJob::ReadCurrentFolder(request)))) => Some(*request),
+        _ => None,
+    };
+    deliver(&mut model, request.expect("another look"), 3);
+    assert_shows(&model, "▸ Use them");
+    press(&mut model, "\n");
+    assert_shows(&model, "▸ The lab");
+}
+
+#[test]
+fn a_certificate_with_a_members_name_but_not_its_address_names_the_address() {
+    let (mut model, request) = looking();
+    let files = files_with_names(&request, 2, vec!["icc-etcd-3".to_owned()]);
+    deliver_files(&mut model, request, &files[..3]);
+    assert_shows(&model, "IP:192.0.2.3");
+}
+
+#[test]
+fn a_certificate_whose_key_may_be_elsewhere_is_not_called_faulty() {
+    let (mut model, request) = looking();
+    let files = files(&request, 3);
+    deliver_files(&mut model, request, &files[..2]);
+    assert_shows(&model, "▸ Use my files");
+}
+
+/// Names a folder, which has the files that `edit` leaves, and continues to the etcd page.
+fn use_folder(model: &mut Model, path: &str, edit: fn(&mut Vec<File>)) {
+    let request = match update(model, Msg::Paste(path.to_owned())).pop() {
+        Some(Effect::Job(Job::Wizard(WizardJob::ReadFolder(request)))) => Some(request),
+        _ => None,
+    };
+    let request = request.expect("the folder is read");
+    let mut files = Vec::from(files(&request, 3));
+    edit(&mut files);
+    let result = Ok(Box::new(read(&request, &files)));
+    update(model, Msg::Done(WizardResult::FolderRead { request, result }.into()));
+    press(model, "\n");
+    assert_eq!(model.page, PageId::ETCD);
+}
+
+const LAB: fn(&mut Vec<File>) = |files| files.truncate(3);
+const WITH_CA_KEY: fn(&mut Vec<File>) = |_| ();
+const OTHER_NAMES: fn(&mut Vec<File>) = |files| {
+    files.truncate(3);
+    "etcd.crt".clone_into(&mut files[1].name);
+};
+
+#[test]
+fn only_the_labs_three_files_select_the_lab_from_any_folder() {
+    for addresses in [0, 2, 3] {
+        for (edit, is_lab) in [(LAB, true), (WITH_CA_KEY, false), (OTHER_NAMES, false)] {
+            let (mut model, request) = looking();
+            deliver(&mut model, request, addresses);
+            use_folder(&mut model, "~/Downloads", edit);
+            assert_shows(&model, if is_lab { "▸ The lab" } else { "▸ Kubernetes" });
+        }
+    }
+}
+
+#[test]
+fn the_proposed_purpose_follows_the_files_and_a_chosen_one_stays() {
+    for (first, keys, second, selected) in [
+        (LAB, "", OTHER_NAMES, "▸ Kubernetes"),
+        (OTHER_NAMES, "", LAB, "▸ The lab"),
+        (OTHER_NAMES, "jj", LAB, "▸ Patroni"),
+    ] {
+        let mut model = offering();
+        use_folder(&mut model, "~/first", first);
+        press(&mut model, keys);
+        key(&mut model, KeyCode::Esc);
+        key(&mut model, KeyCode::Esc);
+        use_folder(&mut model, "~/second", second);
+        assert_shows(&model, selected);
+    }
 }
 
 #[test]

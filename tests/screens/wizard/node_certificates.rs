@@ -172,6 +172,24 @@ fn the_labs_files_preselect_the_labs_cluster() {
 }
 
 #[test]
+fn the_labs_files_in_a_named_folder_select_the_lab_unless_it_is_etcds_own() {
+    for (folder, is_lab) in [("/home/student/Downloads", true), ("/etc/etcd", false)] {
+        let mut model = page_with(|_| Vec::new());
+        let typed = format!("icc-etcd-2:{folder}");
+        let request = search_request(update(&mut model, Msg::Paste(typed)));
+        let offer = Offer { folder: folder.to_owned(), is_in_home: false, ..good(&request) };
+        deliver(&mut model, &request, vec![offer]);
+        assert_eq!(save(&mut model, &[Enter]).cluster.purpose.is_lab(), is_lab, "{folder}");
+    }
+}
+
+#[test]
+fn a_new_ca_in_place_of_the_labs_faulty_files_keeps_the_lab() {
+    let saved = save(&mut rejected(), &[Right, Right, Enter]);
+    assert!(saved.source == Source::Generated && saved.cluster.purpose.is_lab());
+}
+
+#[test]
 fn only_the_files_that_the_user_agrees_to_are_fetched() {
     let folder = |keys: &[KeyCode]| match save(&mut mixed(), keys).source {
         Source::OnNodes(offer) => Some(offer.folder),

@@ -6,6 +6,7 @@ use super::{
     Answers, Effect, WizardDialog,
     answers::{
         access, certificates, clients,
+        etcd::purpose,
         nodes::{self, silent},
     },
     save,
@@ -66,6 +67,10 @@ pub(crate) fn page_index(page: PageId) -> Option<usize> {
 pub(crate) fn go_to(cx: &mut Context, answers: &mut Answers, page: PageId) -> Vec<Effect> {
     if page == PageId::CERTIFICATES {
         answers.certificates.on_nodes.has_seen_access = access::is_open(cx);
+    }
+    if page == PageId::ETCD {
+        let has_lab_files = certificates::has_lab_files(answers);
+        purpose::propose(&mut answers.etcd, has_lab_files);
     }
     cx.page = page;
     if page == PageId::ACCESS {

@@ -111,7 +111,7 @@ impl State {
 
     /// The view with the best of what has been found.
     pub(crate) fn first_view(&self) -> View {
-        if self.here.fits() {
+        if self.here.has_verdict() {
             View::Here
         } else if self.on_nodes.has_found_any {
             View::Found
@@ -182,6 +182,20 @@ pub(crate) fn uncertified_address(answers: &Answers) -> Option<Address> {
 /// Whether the user has chosen existing certificates, and not a new CA.
 pub(crate) fn are_own(answers: &Answers) -> bool {
     source(answers) != Ok(Source::Generated)
+}
+
+/// Whether the chosen certificates are the lab's three files. With a new CA, it is enough that
+/// quorate has found those, since a student can replace faulty ones.
+pub(crate) fn has_lab_files(answers: &Answers) -> bool {
+    let State { here, on_nodes, .. } = &answers.certificates;
+    if let Some(offer) = on_nodes.accepted() {
+        on_nodes.is_from_lab(offer)
+    } else if let Some(contents) = folder_contents(answers) {
+        contents.is_from_lab()
+    } else {
+        here.contents().is_some_and(FolderContents::is_from_lab)
+            || on_nodes.offers().iter().any(|offer| on_nodes.is_from_lab(offer))
+    }
 }
 
 /// Where the cluster's certificates come from.

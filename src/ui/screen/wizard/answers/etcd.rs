@@ -42,7 +42,7 @@ const LAB_TOKEN: &str = "etcd-cluster-0";
 #[derive(Clone, Debug)]
 pub struct State {
     purpose: Purpose,
-    /// Whether the purpose is more than the default, so that nothing else is proposed.
+    /// Whether the user has chosen the purpose, so that nothing else is proposed.
     has_purpose: bool,
     /// The release to propose. A draft keeps the one that it was begun with.
     recommended: cluster::EtcdVersion,
@@ -152,8 +152,10 @@ impl State {
     /// The answers for a draft or a run log. A URL's login is replaced with dots.
     pub(crate) fn to_saved(&self) -> EtcdAnswers {
         let text = |setting| url_login::hide_typed(self.text(setting));
+        // The token and the version of a proposed lab must not be restored for another purpose.
+        let names_purpose = self.has_purpose || self.purpose != DEFAULT_PURPOSE;
         EtcdAnswers {
-            purpose: self.has_purpose.then(|| self.purpose.id().to_owned()),
+            purpose: names_purpose.then(|| self.purpose.id().to_owned()),
             recommended_version: self.recommended,
             name: text(Setting::Name),
             folder: text(Setting::Folder),

@@ -191,7 +191,7 @@ impl Page<Answers> for Certificates {
             }
             View::Folder => return folder::key_hints(answers, self.focused(cx, answers)),
             View::Found => found::key_hints(&state.on_nodes, self.focused(cx, answers)),
-            View::Here => here::key_hints(self.focused(cx, answers)),
+            View::Here => here::key_hints(state, self.focused(cx, answers)),
         };
         key_hints.extend([
             KeyHint::new(&[Command::Why], "why"),
@@ -207,7 +207,7 @@ impl Page<Answers> for Certificates {
             _ if self.focused(cx, answers) == Some(Item::CorrectAddress) => {
                 "Opens the line of the machine that no certificate is for.".to_owned()
             }
-            View::Here => here::status_line(self.focused(cx, answers)).to_owned(),
+            View::Here => here::status_line(state, self.focused(cx, answers)).to_owned(),
             View::Origins => origins::status_line(state).to_owned(),
             View::Folder => folder::status_line(answers, self.focused(cx, answers)),
             View::Found => found::status_line(&state.on_nodes, self.focused(cx, answers)),

@@ -3,10 +3,11 @@
 use super::{Folder, Origin, View, count_problems, on_nodes, request_for};
 use crate::{
     app::certificates::sorting::{FolderContents, FolderRequest},
+    pki::{Check, Requirement, Verdict},
     ui::screen::{
-        frame::{Context, Destination, PageId},
+        frame::{Context, Destination},
         kit::Field,
-        wizard::{Answers, Effect, WizardJob, answers::etcd::purpose},
+        wizard::{Answers, Effect, WizardJob},
     },
 };
 
@@ -33,6 +34,21 @@ impl Look {
     pub(crate) fn fits(&self) -> bool {
         self.contents()
             .is_some_and(|contents| contents.in_place.is_some() && count_problems(contents).0 == 0)
+    }
+
+    /// Whether a certificate is wrong, or none names a member. A key or a CA that seems to be
+    /// missing may only be encrypted, or in a subfolder, which this look leaves alone.
+    pub(crate) fn is_faulty(&self) -> bool {
+        let is_fault = |cell: &Requirement| {
+            cell.verdict == Verdict::Wrong && !matches!(cell.check, Check::Chain | Check::Key)
+        };
+        let mut columns = self.contents().into_iter().flat_map(|contents| &contents.columns);
+        columns.any(|column| column.rows.is_empty() || column.rows.iter().any(is_fault))
+    }
+
+    /// Whether the checks are worth showing unasked.
+    pub(crate) fn has_verdict(&self) -> bool {
+        self.fits() || self.is_faulty()
     }
 
     fn request(&self) -> Option<&FolderRequest> {
@@ -79,7 +95,7 @@ pub(crate) fn on_read(
     }
     state.here = Look::Done(request, contents);
 
-    if !state.here.fits() {
+    if !state.here.has_verdict() {
         if state.view == View::Here {
             state.view = state.first_view();
         }
@@ -87,12 +103,13 @@ pub(crate) fn on_read(
         state.view = View::Here;
     }
 
-    let has_lab_files =
-        state.here.fits() && state.here.contents().is_some_and(FolderContents::has_lab_names);
-    if has_lab_files && cx.page == PageId::CERTIFICATES {
-        purpose::propose_lab(&mut answers.etcd);
-    }
     on_nodes::continue_if_none(cx, answers)
+}
+
+/// Looks again, after the user has replaced files.
+pub(crate) fn repeat(cx: &Context, answers: &mut Answers) -> Vec<Effect> {
+    answers.certificates.here = Look::NotBegun;
+    refresh(cx, answers)
 }
 
 /// Continues with the folder's files, unless they are being checked again.

@@ -12,7 +12,7 @@ use crate::{
         frame::{Context, Destination, JobError, PageId},
         wizard::{
             Answers, Effect, WizardJob,
-            answers::{access, etcd::purpose, nodes::LoginResult},
+            answers::{access, nodes::LoginResult},
         },
     },
 };
@@ -70,6 +70,13 @@ impl State {
 
     pub fn accepted(&self) -> Option<&Offer> {
         if self.is_accepted { self.offer() } else { None }
+    }
+
+    /// Whether `offer` looks like the files that a student was given. In etcd's own folders, these
+    /// names are those of many a production cluster.
+    pub(super) fn is_from_lab(&self, offer: &Offer) -> bool {
+        let is_named_by_user = self.named.is_some() && !offer.folder.starts_with("/etc/");
+        offer.has_lab_names() && (offer.is_in_home || is_named_by_user)
     }
 
     pub fn is_searching(&self) -> bool {
@@ -195,11 +202,6 @@ pub(crate) fn on_searched(
 }
 
 fn finish(cx: &Context, answers: &mut Answers, result: SearchResult) -> Vec<Effect> {
-    let has_lab_files = result.offers.iter().any(|offer| offer.is_in_home && offer.has_lab_names());
-    if has_lab_files && cx.page == PageId::CERTIFICATES {
-        purpose::propose_lab(&mut answers.etcd);
-    }
-
     let state = &mut answers.certificates;
     if let Some(NamedFolder { node: Some(node), path }) = &state.on_nodes.named
         && let Folder::Reading(request) = &state.folder

@@ -1,7 +1,7 @@
 //! What the cluster is for: an application, or the lab. That determines the proposed etcd version,
 //! token and backups.
 
-use super::State;
+use super::{DEFAULT_PURPOSE, State};
 use crate::cluster::{Purpose, application::Application};
 
 /// The chosen application, if quorate knows it.
@@ -17,9 +17,10 @@ pub fn is_lab(state: &State) -> bool {
     state.purpose == Purpose::Lab
 }
 
-/// Preselects the lab, unless the user has decided already.
-pub(crate) fn propose_lab(state: &mut State) {
+/// Preselects the purpose that the certificates suggest, unless the user has decided already.
+pub(crate) fn propose(state: &mut State, has_lab_files: bool) {
     if !state.has_purpose {
-        state.set_purpose(Purpose::Lab);
+        state.purpose = if has_lab_files { Purpose::Lab } else { DEFAULT_PURPOSE };
+        state.update_defaults();
     }
 }

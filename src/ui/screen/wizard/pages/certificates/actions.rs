@@ -38,7 +38,7 @@ pub(super) fn back(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
             state.on_nodes.turn_off();
             certificates::on_open(cx, answers)
         }
-        View::Found if state.here.fits() => {
+        View::Found if state.here.has_verdict() => {
             state.view = View::Here;
             Vec::new()
         }
@@ -81,6 +81,7 @@ pub(super) fn proceed(cx: &mut Context, answers: &mut Answers) -> Vec<Effect> {
     match state.view {
         View::Origins => choose(cx, answers, origins::selected(&answers.certificates)),
         View::Folder => use_folder(cx, answers),
+        View::Here if state.here.is_faulty() => here::repeat(cx, answers),
         View::Here => here::accept(answers),
         View::Found if state.on_nodes.is_searching() => Vec::new(),
         View::Found if state.on_nodes.offer().is_some_and(Offer::is_usable) => {

@@ -20,13 +20,13 @@ const ENTRIES: [(Origin, &str, &str); 5] = [
 fn is_listed(state: &State, origin: Origin) -> bool {
     match origin {
         Origin::Nodes => state.on_nodes.offer().is_some(),
-        Origin::Here => state.here.fits(),
+        Origin::Here => state.here.has_verdict(),
         Origin::NewCa | Origin::Files | Origin::CompanyCa => true,
     }
 }
 
 /// Files for these machines in the current folder are most likely what the user means, even if they
-/// need converting, or have a fault.
+/// need converting, or lack a part.
 pub(super) fn selected(state: &State) -> Origin {
     let default = if state.here.contents().is_some() { Origin::Files } else { Origin::NewCa };
     state.origin.filter(|origin| is_listed(state, *origin)).unwrap_or(default)
@@ -46,8 +46,8 @@ pub(super) fn controls(state: &State) -> Controls<Item> {
 pub(super) fn question(answers: &Answers) -> Question {
     let search = &answers.certificates.on_nodes;
     let here = &answers.certificates.here;
-    let detail = if here.contents().is_some() && !here.fits() {
-        "This folder has some, but not yet as all members need them.".to_owned()
+    let detail = if here.contents().is_some() && !here.has_verdict() {
+        "This folder has some. Choose Use my files to read all of it.".to_owned()
     } else if search.is_searching() {
         "Looking for certificates on the machines.".to_owned()
     } else if let Some(offer) = search.offer() {
