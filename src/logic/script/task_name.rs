@@ -134,6 +134,11 @@ pub fn is_extra(name: &str) -> bool {
     [AFTER_BOOT, APPLIED, BACKUP_SCHEDULE, JOINED].contains(&name)
 }
 
+/// Whether the task is a precaution or a record of quorate's own, which a setup's progress leaves out.
+pub fn is_internal(name: &str) -> bool {
+    [AFTER_BOOT, APPLIED, JOINED, LEFTOVERS].contains(&name)
+}
+
 /// Whether the task is the substance of its step in a setup. The step is done by hand only if
 /// quorate has run none of these.
 pub fn earns_credit(task: &TaskId) -> bool {

@@ -1,13 +1,13 @@
 //! A change to an existing cluster shows its plan and the real quorum: live, replayed and exported.
 
 use quorate::{
-    logic::record::{Event, Record},
+    logic::record::{Event, Record, TaskOutcome},
     ui::{
         export::{
             frames::{RenderOptions, render_still},
             transcript,
         },
-        screen::{Overlay, PageId},
+        screen::{Model, Overlay, PageId},
     },
 };
 
@@ -151,4 +151,27 @@ fn an_operator_reads_nothing_about_the_lab() {
     let production = HEALTHY.replace("\"practice\":true", "\"practice\":false");
     assert!(lesson(HEALTHY).contains("original lab"));
     assert!(!lesson(&production).contains(" lab"), "{}", lesson(&production));
+}
+
+#[test]
+fn an_internal_task_is_on_the_panels_of_a_setup_only_if_it_fails() {
+    const TITLE: &str = "Keep etcd from starting without its data";
+    const SETUP: &str = include_str!("../../fixtures/screens/three-members.ndjson");
+    let screen = |model: &Model| words(&crate::draw(model, 160, 50).backend().to_string());
+    let mut model = model_at(SETUP, start_of(SETUP, "ada", "start.joined"));
+    let shown = screen(&model);
+    assert!(shown.contains("Wait for a quorum"), "{shown}");
+    for text in [TITLE, "Note which cluster file", "writing the settings"] {
+        assert!(!shown.contains(text), "{text}\n{shown}");
+    }
+
+    model.overlay = Some(Overlay::Script);
+    assert!(screen(&model).contains(TITLE), "{}", screen(&model));
+
+    model.overlay = None;
+    let mut tasks = model.run.nodes[0].tasks.iter_mut();
+    let task = tasks.find(|task| task.plan.title == TITLE).expect("the task");
+    let failed = TaskOutcome::Failed { error: "it exited with 1".to_owned(), tail: Vec::new() };
+    task.outcome = Some((failed, 1));
+    assert!(screen(&model).contains(TITLE), "{}", screen(&model));
 }

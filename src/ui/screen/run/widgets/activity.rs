@@ -89,8 +89,9 @@ impl<'a> TaskList<'a> {
         let has_history = above == Above::Nothing
             || rows >= MIN_ROWS_FOR_HISTORY
             || !node.tasks.iter().any(is_of_step);
-        let is_listed =
-            |task: &&TaskState| (has_history || is_of_step(task)) && !supplies_file(task);
+        let is_listed = |task: &&TaskState| {
+            (has_history || is_of_step(task)) && !task_words::is_hidden(cx, task)
+        };
 
         // While an existing cluster changes, the list of changes shows the current step instead.
         let is_one_step =
@@ -173,12 +174,6 @@ pub(crate) fn selected_task(cx: &Context) -> Option<&TaskState> {
         .selected()
         .filter(|node| node.step != Some(Step::Verify) && !cx.run.changes.is_verifying())?;
     delegated_task(cx, node).map(|(_, task)| task).or_else(|| current_task(cx, node))
-}
-
-/// Whether the task only puts a script or a starter file in place for the student, and has not failed.
-fn supplies_file(task: &TaskState) -> bool {
-    let has_failed = matches!(task.outcome, Some((TaskOutcome::Failed { .. }, _)));
-    task.plan.id.name.ends_with(task_name::STARTER_SUFFIX) && !has_failed
 }
 
 fn is_changed(task: &TaskState) -> bool {

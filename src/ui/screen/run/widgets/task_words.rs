@@ -3,8 +3,8 @@
 use crate::{
     base::units,
     logic::{
-        record::UploadProgress,
-        run_view::node::NodeState,
+        record::{TaskOutcome, UploadProgress},
+        run_view::node::{NodeState, TaskState},
         script::{Step, TaskId, task_name},
     },
     ui::screen::{frame::Context, kit::text},
@@ -32,9 +32,19 @@ const APT_OUTPUT: [&str; 8] = [
     "Setting up ",
 ];
 
+/// Whether the panels leave the task out: a student's starter file, or an internal task of a setup.
+/// On a running cluster, an internal task can be the very change that the user has confirmed.
+pub(crate) fn is_hidden(cx: &Context, task: &TaskState) -> bool {
+    let name = task.plan.id.name.as_str();
+    let is_internal = task_name::is_internal(name) && cx.run.changes.is_empty();
+    let needs_attention =
+        matches!(task.outcome, Some((TaskOutcome::Failed { .. } | TaskOutcome::Differs { .. }, _)));
+    (is_internal || name.ends_with(task_name::STARTER_SUFFIX)) && !needs_attention
+}
+
 /// The most exact description of the running task that fits into `width`.
 pub(crate) fn activity(cx: &Context, node: &NodeState, width: usize) -> Option<String> {
-    let task = node.tasks.iter().find(|task| task.running)?;
+    let task = node.tasks.iter().find(|task| task.running && !is_hidden(cx, task))?;
     let general = of_task(&task.plan.id).map(str::to_owned);
     let verb = general.as_deref().and_then(|words| words.split(' ').next()).map(str::to_owned);
     [reported(cx, node), general, verb]
