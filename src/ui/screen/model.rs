@@ -229,6 +229,11 @@ impl Model {
         self.pages.cluster.dashboard.failure.problem(self).map(|problem| problem.message)
     }
 
+    /// What `c` copies from the open overlay.
+    pub(crate) fn overlay_text(&self) -> Option<String> {
+        super::run::clipboard::overlay_text(self, page!(self, commands_step()))
+    }
+
     /// The status line below the result of connecting an application.
     pub(crate) fn connection_status_line(&self) -> String {
         self.pages.cluster.connect.result_line(self)

@@ -1,5 +1,6 @@
 //! A run: its review, the guided steps, the four panels and the member table.
 
+pub(crate) mod clipboard;
 pub mod dialogs;
 pub mod findings;
 pub mod hand_over;

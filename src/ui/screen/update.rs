@@ -345,6 +345,11 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
     if model.overlay.is_some() && pager::on_command(model, command) {
         return Vec::new();
     }
+    if command == Command::TypeCommand
+        && let Some(text) = model.overlay_text()
+    {
+        return vec![Effect::Copy(text)];
+    }
     handle_form_command(model, command).unwrap_or_else(|| handle_shared_command(model, command))
 }
 

@@ -9,7 +9,7 @@ use quorate::{
     logic::{
         findings::{Key, found, values},
         record::{
-            Event, Observation, Record, StepOutcome,
+            Event, Observation, Record, RunOutcome, StepOutcome,
             change::{Voter, VoterStatus},
             release_note::ReleaseNote,
         },
@@ -168,6 +168,51 @@ fn saved_for_the_ticket() {
     let output = exit_summary::lines(&model).join("\n");
     assert!(output.contains("/home/ops/icc-etcd/plan.txt"), "{output}");
     assert!(output.contains(&format!("quorate up icc-etcd --plan {number}")), "{output}");
+}
+
+#[test]
+fn quitting_at_the_plan_is_not_blamed_on_the_nodes() {
+    let mut model = review(NO_PACKAGES, numbered(|_| ()));
+    key(&mut model, KeyCode::Char('q'));
+    let summary = exit_summary::lines(&model).join("\n");
+    for text in ["You quit without running the plan.", "Changed       nothing", "quorate up"] {
+        assert!(summary.contains(text), "{text}\n{summary}");
+    }
+
+    let mut model = crate::model_at(HEALTHY, 3000);
+    assert!(exit_summary::lines(&model)[0].ends_with("You quit before it was complete."));
+    model.run.ended = Some(RunOutcome::Incomplete);
+    assert!(exit_summary::lines(&model)[0].ends_with("Not every node finished."));
+}
+
+#[test]
+fn the_footer_names_each_page_behind_the_plan_and_c_copies_it() {
+    let footer = |model: &Model| {
+        draw(model, 80, 24).backend().to_string().lines().last().expect("a row").to_owned()
+    };
+    let mut model = review(NO_PACKAGES, numbered(|_| ()));
+    for hint in ["x commands", "d diffs", "t table", "w why"] {
+        assert!(footer(&model).contains(hint), "{}", footer(&model));
+    }
+
+    let node = model.run.nodes[0].plan.name.clone();
+    let task = crate::model_at(HEALTHY, 3000).run.nodes[0].tasks[0].plan.clone();
+    model.run.setup_scripts.push((node.clone(), task));
+    model.run.setup_commands.insert(node, vec!["mkdir /etc/etcd".to_owned()]);
+    for (page, text) in [
+        ('x', Some("mkdir /etc/etcd")),
+        ('d', Some("\n+ ETCD_NAME=")),
+        ('t', Some("| icc-etcd-5 |")),
+        ('w', None),
+    ] {
+        key(&mut model, KeyCode::Char(page));
+        assert_eq!(footer(&model).contains("c copy"), text.is_some(), "{}", footer(&model));
+        match (update(&mut model, Msg::Key(KeyCode::Char('c').into())).as_slice(), text) {
+            ([Effect::Copy(copied)], Some(text)) => assert!(copied.contains(text), "{copied}"),
+            (effects, text) => assert!(effects.is_empty() && text.is_none(), "{page}"),
+        }
+        key(&mut model, KeyCode::Esc);
+    }
 }
 
 /// The plan's number changes with outside changes to the machines, but not with the run's own.

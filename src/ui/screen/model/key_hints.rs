@@ -108,6 +108,7 @@ fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
         key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "node"));
     }
     key_hints.push(KeyHint::new(&[Command::Search], "search"));
+    key_hints.extend(model.overlay_text().map(|_| KeyHint::copy()));
     key_hints.push(KeyHint::new(&[Command::Back], "back"));
     // In a log, `?` searches, as in less.
     key_hints

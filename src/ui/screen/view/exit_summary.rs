@@ -155,7 +155,14 @@ fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<Str
     } else {
         model.failure_message()
     };
-    let message = message.unwrap_or_else(|| problems::headline(model));
+    // The screen closes at once on `q`, so a run that was only waiting for the user has no outcome.
+    let message = message.unwrap_or_else(|| match (model.run.ended, model.page) {
+        (None, PageId::Review | PageId::Guided) if !has_begun => {
+            "You quit without running the plan.".to_owned()
+        }
+        (None, _) => "You quit before it was complete.".to_owned(),
+        (Some(_), _) => problems::headline(model),
+    });
 
     let mut lines = vec![format!("{run_kind} of {name} ended after {duration}. {message}")];
     // One member's problem must not stand for an outage of the whole cluster.

@@ -26,6 +26,8 @@ use crate::{
     },
 };
 
+const MIN_WIDTH_FOR_ALL_KEYS: u16 = 90;
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Review {
     focus: Focus<ReviewAction>,
@@ -207,9 +209,11 @@ impl Page<Pacing> for Review {
     }
 
     fn key_hints(&self, cx: &Context, pacing: &Pacing) -> Vec<KeyHint> {
+        // If not every key fits, the arrows are the ones that a user can guess.
+        let is_crowded = has_scripts(cx) && cx.columns() < MIN_WIDTH_FOR_ALL_KEYS;
         let mut key_hints = vec![
             KeyHint::new(&[Command::Enter], self.enter_label(cx, pacing)),
-            KeyHint::new(&[Command::Left, Command::Right], "choose"),
+            KeyHint::new(&[Command::Left, Command::Right], if is_crowded { "" } else { "choose" }),
             KeyHint::new(&[Command::Table], "table"),
             KeyHint::new(&[Command::Why], "why"),
             KeyHint::new(&[Command::Quit], "quit"),
@@ -224,7 +228,7 @@ impl Page<Pacing> for Review {
             key_hints.push(KeyHint::new(&[Command::Back], ""));
         }
         if has_scripts(cx) {
-            key_hints.push(KeyHint::new(&[Command::Script], ""));
+            key_hints.insert(2, KeyHint::new(&[Command::Script], "commands"));
         }
         key_hints
     }

@@ -19,7 +19,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let panel = Panel::new(name.as_str()).subtitle("changes to files").active(true);
     let mut writer = panel.fill(theme, &mut writer, 0);
     cx.scroll.draw(&mut writer, |writer| {
-        for file in cx.run.files.iter().filter(|file| &file.node == name) {
+        for file in of_selected_node(cx) {
             let title = Span::styled(file.path.clone(), theme.strong);
             let title = Line::from(vec![title, theme.muted(format!("  {}", summarize(file)))]);
             writer.line(title);
@@ -27,6 +27,11 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         }
     });
     writer.overflow_hint(theme.more("PgDn"));
+}
+
+pub(crate) fn of_selected_node(cx: &Context) -> impl Iterator<Item = &FileChange> {
+    let name = cx.selected().map(|node| &node.plan.name);
+    cx.run.files.iter().filter(move |file| Some(&file.node) == name)
 }
 
 /// The added and removed lines, each with the line before and after it. Gaps are counted.
@@ -54,8 +59,7 @@ fn lines(diff: &[String], theme: &Theme, width: usize) -> Vec<Line<'static>> {
 
 /// The change to the selected node's etcd settings, once the plan is known.
 pub(crate) fn env_file_change(cx: &Context) -> Option<&FileChange> {
-    let node = &cx.selected()?.plan.name;
-    cx.run.files.iter().find(|file| file.node == *node && file.path == layout::ENV_FILE)
+    of_selected_node(cx).find(|file| file.path == layout::ENV_FILE)
 }
 
 /// The changes to the selected node's etcd settings, below the page.

@@ -5,7 +5,7 @@ use ratatui::text::{Line, Span};
 use crate::{
     cluster::MemberName,
     logic::{
-        run_view::node::TaskState,
+        run_view::node::{NodeState, TaskState},
         script::{Step, TaskPlan, task_name},
     },
     ui::screen::{
@@ -21,10 +21,10 @@ pub(crate) fn draw(cx: &Context, step: Option<Step>, theme: &Theme, mut writer: 
     let panel = Panel::new(node.plan.name.as_str()).subtitle("commands").active(true);
     let mut writer = panel.fill(theme, &mut writer, 0);
 
-    if cx.page == PageId::Review && !cx.run.setup_scripts.is_empty() {
-        let commands = cx.run.setup_commands.get(&node.plan.name).map_or(&[][..], Vec::as_slice);
+    let commands = commands(cx, step);
+    if shows_whole_setup(cx) {
         cx.scroll.draw(&mut writer, |writer| {
-            write_commands(commands, theme, writer);
+            write_commands(&commands, theme, writer);
             for (_, task) in cx.run.setup_scripts.iter().filter(|(on, _)| *on == node.plan.name) {
                 write_scripts(task, theme, writer);
             }
@@ -32,12 +32,7 @@ pub(crate) fn draw(cx: &Context, step: Option<Step>, theme: &Theme, mut writer: 
         return writer.overflow_hint(theme.more("PgDn"));
     }
 
-    let is_shown =
-        |task: &&TaskState| step.is_none_or(|step| cx.run.is_planned(&node.plan.name, step, task));
-    let tasks: Vec<_> = node.tasks.iter().filter(is_shown).collect();
-    let commands: Vec<_> =
-        tasks.iter().filter_map(|task| typed_command(cx, &node.plan.name, &task.plan)).collect();
-
+    let tasks = shown_tasks(cx, node, step);
     if cx.page == PageId::Run
         && let Some(current) = cx.run.activities.of(&node.plan.name)
     {
@@ -59,6 +54,27 @@ pub(crate) fn draw(cx: &Context, step: Option<Step>, theme: &Theme, mut writer: 
         writer.line("No commands yet.");
     }
     writer.overflow_hint(theme.more("PgDn"));
+}
+
+fn shows_whole_setup(cx: &Context) -> bool {
+    cx.page == PageId::Review && !cx.run.setup_scripts.is_empty()
+}
+
+fn shown_tasks<'a>(cx: &Context, node: &'a NodeState, step: Option<Step>) -> Vec<&'a TaskState> {
+    let is_shown =
+        |task: &&TaskState| step.is_none_or(|step| cx.run.is_planned(&node.plan.name, step, task));
+    node.tasks.iter().filter(is_shown).collect()
+}
+
+/// What a user would type on the selected node.
+pub(crate) fn commands(cx: &Context, step: Option<Step>) -> Vec<String> {
+    let Some(node) = cx.selected() else { return Vec::new() };
+    let name = &node.plan.name;
+    if shows_whole_setup(cx) {
+        return cx.run.setup_commands.get(name).cloned().unwrap_or_default();
+    }
+    let tasks = shown_tasks(cx, node, step);
+    tasks.iter().filter_map(|task| typed_command(cx, name, &task.plan)).collect()
 }
 
 /// The command of the checklist, or else the one that the progress page shows.
