@@ -675,7 +675,7 @@ fn assign_roles(members: &mut [Member], fresh: &FreshObservations<'_>) -> Option
     for member in members {
         if leads(member) {
             member.role = Some(Role::Leader);
-        } else if leader_of(member) == Some((leader, term)) {
+        } else if [Some((leader, term)), Some((leader, None))].contains(&leader_of(member)) {
             member.role = Some(Role::Follower);
         }
     }

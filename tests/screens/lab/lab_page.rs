@@ -6,7 +6,9 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent,
 use quorate::{
     logic::{
         record::{By, Event, Observation, Record, StepOutcome, guidance::ManualMode},
+        run_view::cluster::Role,
         script::{Step, TaskId, TaskPlan},
+        survey::observation::Leadership,
         training::course::Course,
     },
     ui::{
@@ -427,6 +429,19 @@ fn the_page_counts_the_members_and_names_the_leader_that_they_report() {
     let mut model = elected();
     wait(&mut model, 600);
     assert_shows(&model, "Three of five are up: a quorum. They elected icc-etcd-2.", true);
+}
+
+#[test]
+fn a_follower_stays_one_after_a_survey_that_names_its_leader_without_a_term() {
+    for (leader, role) in [(1, Some(Role::Follower)), (0, None)] {
+        let mut model = elected();
+        let (id, leader) = (model.run.nodes[2].plan.id, Some(model.run.nodes[leader].plan.id));
+        let mut seen = model.run.nodes[2].seen.clone().expect("a survey");
+        seen.is_running = true;
+        seen.leadership = Some(Leadership { id, leader, version: None, has_alarm: None });
+        receive(&mut model, Event::Seen { what: Observation::Node(seen) });
+        assert_eq!(model.cluster().members[2].role, role);
+    }
 }
 
 #[test]
