@@ -141,6 +141,23 @@ fn space_plays_the_page_without_a_click_and_after_each_one() {
     }
 }
 
+#[test]
+#[ignore = "needs chromium: run scripts/test --all"]
+fn the_page_plays_through_and_shows_its_option_to_pause_without_scrolling() {
+    let (_dir, page) = exported(HEALTHY, "a.html", &[]);
+    let mut browser = Browser::open(&page);
+    let laptop = json!({ "width": 1366, "height": 600, "deviceScaleFactor": 1, "mobile": false });
+    browser.send("Emulation.setDeviceMetricsOverride", &laptop);
+    browser.wait_until("document.querySelector('#player pre') !== null");
+    let is_visible =
+        "document.getElementById('stops').getBoundingClientRect().bottom < innerHeight";
+    assert_eq!(browser.evaluate(is_visible), true);
+
+    browser.evaluate("film.setSpeed(4)");
+    browser.click("#poster");
+    browser.wait_until("film.getState().status === 'ended'");
+}
+
 /// Covers the poster, playback, chapter stops, seeking and the transcript.
 #[test]
 #[ignore = "needs chromium: run scripts/test --all"]
@@ -162,7 +179,8 @@ fn the_page_plays_offline_in_a_real_browser() {
     let times: Vec<f64> = serde_json::from_value(browser.evaluate(times)).expect("times");
     assert!(times.len() >= 7, "{times:?}");
 
-    // Playing hides the poster, and pauses at the next chapter.
+    // Playing hides the poster, and on request pauses at the next chapter.
+    browser.click("#stops");
     browser.click("#poster");
     browser.wait_until("film.getState().status === 'paused' && film.getCurrentTime() > 0");
     assert_eq!(browser.evaluate(&format!("{poster}.hidden")), true);
