@@ -28,8 +28,6 @@ use crate::{
 const DEMO: &[u8] = include_bytes!("../../assets/demo/run.ndjson");
 /// The demo's captions.
 const NARRATION: &str = include_str!("../../assets/demo/narration.toml");
-/// Longer pauses are shortened to this by default.
-pub(crate) const MAX_IDLE_MS: u64 = 2000;
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RecordingError {
@@ -105,7 +103,7 @@ pub(crate) fn open_with_narration(log: &Path) -> Result<(RunLogReader, Narration
 /// Reads the captions in `file`, or else those of the log that `query` selects.
 pub(crate) fn open_narration(query: &str, file: Option<&Path>) -> Result<Narration> {
     match file {
-        Some(file) => Ok(parse_narration(file, &read_file(file)?)?.with_defaults()),
+        Some(file) => parse_narration(file, &read_file(file)?),
         None if query == "demo" => parse_narration(Path::new(query), NARRATION),
         None => read_narration(&find_log(query)?),
     }
@@ -125,12 +123,11 @@ fn read_file(path: &Path) -> Result<String> {
 /// Reads captions from the `.toml` file next to a log, if there is one.
 fn read_narration(log: &Path) -> Result<Narration> {
     let path: PathBuf = log.with_extension("toml");
-    let narration = if path.is_file() {
-        parse_narration(&path, &read_file(&path)?)?
+    if path.is_file() {
+        parse_narration(&path, &read_file(&path)?)
     } else {
-        Narration::default()
-    };
-    Ok(narration.with_defaults())
+        Ok(Narration::default())
+    }
 }
 
 fn parse_narration(path: &Path, text: &str) -> Result<Narration> {

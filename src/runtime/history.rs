@@ -7,6 +7,8 @@ pub mod draft;
 pub mod excerpt;
 pub mod exercises;
 pub mod find;
+pub mod gaps;
+mod highlights;
 pub mod known;
 pub mod lab_record;
 pub mod last;

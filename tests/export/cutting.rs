@@ -13,22 +13,22 @@ pub(super) fn captions(text: &str) -> (NamedTempFile, String) {
     (file, argument)
 }
 
-fn export(log: &str, name: &str, more: &[&str]) -> String {
+pub(super) fn export(log: &str, name: &str, more: &[&str]) -> String {
     read(&exported(log, name, more).1)
 }
 
 /// The seconds and the text of a cast's events of one kind.
-fn cast_events(cast: &str, kind: &str) -> Vec<(f64, String)> {
+pub(super) fn cast_events(cast: &str, kind: &str) -> Vec<(f64, String)> {
     let events = cast.lines().skip(1).map(|line| serde_json::from_str(line).expect("an event"));
     let of_kind = events.filter(|(_, code, _): &(f64, String, String)| code == kind);
     of_kind.map(|(seconds, _, text)| (seconds, text)).collect()
 }
 
-fn titles(cast: &str) -> Vec<String> {
+pub(super) fn titles(cast: &str) -> Vec<String> {
     cast_events(cast, "m").into_iter().map(|(_, title)| title).collect()
 }
 
-fn seconds(cast: &str) -> f64 {
+pub(super) fn seconds(cast: &str) -> f64 {
     cast_events(cast, "o").last().expect("a frame").0
 }
 
@@ -36,7 +36,8 @@ fn seconds(cast: &str) -> f64 {
 fn a_cut_chapter_and_its_time_are_in_no_export() {
     let (_file, cut) =
         captions("chapter = [{ at = 'drill', cut = true }, { at = 'drill-restart', skip = true }]");
-    let (_file, uncut) = captions("chapter = [{ at = 'drill-restart', skip = true }]");
+    let (_file, uncut) =
+        captions("chapter = [{ at = 'drill' }, { at = 'drill-restart', skip = true }]");
     let [whole, rest] = [&uncut, &cut].map(|edit| export(EARLIER_DEMO, "a.cast", &[edit]));
     let shows_drill = |cast: &str| screens(cast).concat().concat().contains("stopped by you");
     assert!(shows_drill(&whole) && !shows_drill(&rest));

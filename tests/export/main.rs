@@ -4,6 +4,7 @@ mod browser;
 mod cutting;
 mod images;
 mod marking;
+mod pacing;
 mod players;
 mod samples;
 mod saving;
@@ -92,7 +93,8 @@ fn last_screen(log: &str) -> Vec<String> {
 
 /// The chapters of an export that has no captions file.
 fn chapters(events: &[Record]) -> Vec<Chapter> {
-    Narration::default().with_defaults().annotate(&run_log_reader::chapters(events))
+    let end_ms = events.last().expect("an event").ms;
+    Narration::default().annotate(&run_log_reader::chapters(events), end_ms)
 }
 
 #[test]

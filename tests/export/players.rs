@@ -49,7 +49,8 @@ fn a_cast_reproduces_every_frame() {
 
 #[test]
 fn a_cast_is_what_the_format_says() {
-    let unheld = ["ready", "certificates", "install", "configure", "start", "end"];
+    let unheld =
+        ["preflight", "ready", "certificates", "install", "configure", "start", "verify", "end"];
     let (_file, unheld) = super::cutting::captions(
         &unheld.map(|key| format!("[[chapter]]\nat = '{key}'\n")).concat(),
     );
@@ -66,7 +67,8 @@ fn a_cast_is_what_the_format_says() {
     for line in cast.lines().skip(1) {
         let event: serde_json::Value = serde_json::from_str(line).expect("an event");
         let at = event[0].as_f64().expect("a time");
-        assert!(at >= last && at - last <= 0.5 + 1e-9, "{line}");
+        // A chapter keeps its last millisecond, even after a gap.
+        assert!(at >= last && at - last <= 0.5015, "{line}");
         last = at;
         if event[1] == "m" {
             marks.push(event[2].as_str().expect("a title").to_owned());

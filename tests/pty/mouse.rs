@@ -31,7 +31,7 @@ fn click(session: &mut Session, label: &str) {
 fn clicks_and_the_wheel_drive_a_replay() {
     let mut session = replay(&[]);
     // The longest chapter.
-    click(&mut session, &"━".repeat(14));
+    click(&mut session, &"━".repeat(7));
     session.wait_for("▸ Install");
     click(&mut session, "icc-etcd-3");
     session.wait_for("▸ icc-etcd-3");

@@ -161,7 +161,7 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
             print_note(
                 global,
                 &format!(
-                    "quorate: the shells were not recorded, so their time is left out. {advice}"
+                    "quorate: the shells were not recorded, so only their checklists are shown. {advice}"
                 ),
             )?;
         }
@@ -221,11 +221,11 @@ fn render(
         Format::Captions => {
             // The presenter's own captions can contain names.
             let captions = if args.anonymous {
-                Narration::default().with_defaults()
+                Narration::default()
             } else {
                 open_narration(&args.log, args.captions.as_deref())?
             };
-            narration::template(&run.chapters, &captions).into_bytes()
+            narration::template(&run.chapters, run.log.end_ms(), &captions).into_bytes()
         }
     };
     Ok(bytes)

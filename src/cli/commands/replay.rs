@@ -13,7 +13,7 @@ use color_eyre::eyre::{Result, WrapErr};
 use crate::{
     app::{
         Exit,
-        recordings::{MAX_IDLE_MS, find_log, open_file, open_log, open_narration, shown_chapters},
+        recordings::{find_log, open_file, open_log, open_narration, shown_chapters},
     },
     cli::{
         args::GlobalArgs,
@@ -24,6 +24,7 @@ use crate::{
         chapters::{Chapter, index_at},
         excerpt::{Excerpt, split_poster},
         run_log_reader::RunLogReader,
+        timeline::MAX_IDLE_MS,
     },
     ui::{
         interactive,

@@ -5,11 +5,14 @@ use std::{
     ops::Range,
 };
 
+use itertools::Itertools;
+
+use super::highlights::Highlights;
 use crate::{
     cluster::MemberName,
     logic::{
         record::{
-            Event, Intent, Observation, Record, RunOutcome, StepOutcome, drill::DrillEvent,
+            By, Event, Intent, Observation, Record, RunOutcome, StepOutcome, drill::DrillEvent,
             prediction::PredictionEvent, wizard::WizardPage,
         },
         script::Step,
@@ -22,6 +25,26 @@ const RESULT_KEYS: [&str; 3] = ["end", "drill", "drill-restart"];
 /// How long a chapter is shown that has a single frame.
 pub(super) const STILL_MS: u64 = 3000;
 
+/// The default caption of each key, unless a highlight has a more specific one.
+const CAPTIONS: [(&str, &str); 14] = [
+    ("preflight", "quorate checks every machine, and changes nothing."),
+    ("ready", "The plan. Nothing changes until it is approved."),
+    ("changes", "quorate carries out the plan, one change at a time."),
+    ("members", "The member list changes one member at a time."),
+    ("certificates", "Certificates let each member prove who it is."),
+    ("install", "Every machine gets the same etcd."),
+    ("configure", "Each member learns its name, its addresses, and who the others are."),
+    ("start", "A member is ready once a majority runs and has elected a leader."),
+    ("verify", "The answers of the members show that they form one cluster."),
+    ("reset", "etcd is stopped, and its files and data are moved aside."),
+    ("end", "The result of the run."),
+    ("prediction", "A drill is about to begin. What will happen?"),
+    ("wizard-nodes", "The wizard logs in to each machine, and changes nothing."),
+    ("wizard-etcd", "The settings follow from what the cluster is for."),
+];
+/// Precedes the caption of a step that the user has done on some node.
+const BY_HAND: &str = "By hand. ";
+
 /// A point in a run that replay can jump to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Chapter {
@@ -29,9 +52,11 @@ pub struct Chapter {
     pub ms: u64,
     pub title: String,
     /// The key that narration refers to: a step ID, `ready`, a finding ID, a mark's text,
-    /// `changes`, `prediction`, `drill`, `drill-restart`, `end`, or that of a wizard's page.
+    /// `changes`, `prediction`, `drill`, `drill-restart`, `split`, `end`, or that of a wizard's
+    /// page or of a highlight.
     pub key: String,
-    /// The presenter's text, from a narration.
+    pub kind: ChapterKind,
+    /// The default caption, until a narration replaces it.
     pub caption: Option<String>,
     /// Where a cut ends the chapter. Without one, it lasts until the next chapter.
     pub cut_ms: Option<u64>,
@@ -42,9 +67,26 @@ pub struct Chapter {
     pub is_repeat: bool,
 }
 
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ChapterKind {
+    /// A step, a drill, a result, or another stage of the run.
+    #[default]
+    Stage,
+    Bookmark,
+    /// An event within the stage or the bookmark before it, such as an election. Whatever names
+    /// that chapter includes its highlights.
+    Highlight,
+}
+
 impl Chapter {
     fn new(ms: u64, title: &str, key: &str) -> Self {
-        Self { ms, title: title.to_owned(), key: key.to_owned(), ..Self::default() }
+        let caption = CAPTIONS.iter().find(|(known, _)| *known == key);
+        let caption = caption.map(|(_, caption)| (*caption).to_owned());
+        Self { ms, title: title.to_owned(), key: key.to_owned(), caption, ..Self::default() }
+    }
+
+    pub fn is_highlight(&self) -> bool {
+        self.kind == ChapterKind::Highlight
     }
 }
 
@@ -57,6 +99,22 @@ pub fn spans(chapters: &[Chapter]) -> impl Iterator<Item = (&Chapter, Range<u64>
         .map(|(chapter, next_ms)| (chapter, chapter.ms..chapter.cut_ms.unwrap_or(next_ms)))
 }
 
+/// Like [`spans`], but each chapter includes the highlights that follow it without a cut.
+pub fn whole_spans(chapters: &[Chapter]) -> Vec<(&Chapter, Range<u64>)> {
+    let mut all: Vec<_> = spans(chapters).collect();
+    let mut highlights: Option<Range<u64>> = None;
+    for (chapter, span) in all.iter_mut().rev() {
+        let following = highlights.take().filter(|following| following.start == span.end);
+        let end = following.map_or(span.end, |following| following.end);
+        if chapter.is_highlight() {
+            highlights = Some(span.start..end);
+        } else {
+            span.end = end;
+        }
+    }
+    all
+}
+
 /// The index of the chapter that shows the run at `ms`; `None` if that moment is cut.
 pub fn index_at(chapters: &[Chapter], ms: u64) -> Option<usize> {
     // A poster repeats a moment of a later chapter.
@@ -67,7 +125,9 @@ pub fn index_at(chapters: &[Chapter], ms: u64) -> Option<usize> {
 /// Collects chapters from a stream of events.
 #[derive(Debug, Default)]
 pub(super) struct ChapterBuilder {
-    pub(super) all: Vec<Chapter>,
+    /// Without the highlights.
+    all: Vec<Chapter>,
+    highlights: Highlights,
     seen_steps: HashSet<Step>,
     seen_findings: HashSet<String>,
     /// The current run has announced its verdict.
@@ -105,10 +165,45 @@ enum Lead {
 }
 
 impl ChapterBuilder {
+    /// The chapters so far, with the highlights among them.
+    pub(super) fn all(&self) -> Vec<Chapter> {
+        let merged =
+            self.all.iter().merge_by(self.highlights.all(), |own, other| own.ms <= other.ms);
+        let mut all: Vec<Chapter> = Vec::new();
+        for next in merged {
+            match all.as_mut_slice() {
+                [.., last] if next.is_highlight() && last.caption == next.caption => {}
+                [.., last] if next.is_highlight() && last.ms == next.ms && opens(next, last) => {
+                    if next.key == "split" {
+                        (last.key, last.title) = (next.key.clone(), next.title.clone());
+                    }
+                    last.caption.clone_from(&next.caption);
+                }
+                // On a busy computer, a bookmark can share its millisecond with the effect of the
+                // next key. It marks the moment before that.
+                [.., before, last]
+                    if last.kind == ChapterKind::Bookmark
+                        && last.ms == next.ms
+                        && before.ms < last.ms =>
+                {
+                    last.ms -= 1;
+                    all.push(next.clone());
+                }
+                _ => all.push(next.clone()),
+            }
+        }
+        all
+    }
+
     /// Adds a chapter if the record starts one.
     pub(super) fn apply(&mut self, ms: u64, Record { event, .. }: &Record) {
         while let Some((tick_ms, step)) = self.ticks.pop_if(|(tick_ms, _)| *tick_ms < ms) {
             self.include_tick(tick_ms, step);
+        }
+
+        self.highlights.apply(ms, event);
+        if let Event::StepEnded { step, by: By::User, .. } = event {
+            self.credit_user(*step);
         }
 
         if let Event::Wizard(answers) = event {
@@ -208,7 +303,11 @@ impl ChapterBuilder {
             {
                 self.push(ms, "Drill: the restart", "drill-restart");
             }
-            Event::Marked { text } => self.push(ms, text, text),
+            Event::Marked { text } => self.add(Chapter {
+                kind: ChapterKind::Bookmark,
+                caption: None,
+                ..Chapter::new(ms, text, text)
+            }),
             Event::Found { finding }
                 if self.seen_findings.len() < MAX_FINDING_CHAPTERS
                     && self.seen_findings.insert(finding.id.clone()) =>
@@ -275,16 +374,29 @@ impl ChapterBuilder {
     /// The wizard's pages are logged after the run's start, but belong before its first step.
     fn insert_wizard_page(&mut self, ms: u64, page: WizardPage) {
         self.postponed = self.postponed.take().or_else(|| self.all.pop());
-        let title = page.title().to_owned();
-        let key = page.key().to_owned();
-        self.all.push(Chapter { ms, title, key, hold_ms: STILL_MS, ..Chapter::default() });
+        self.all.push(Chapter { hold_ms: STILL_MS, ..Chapter::new(ms, page.title(), page.key()) });
     }
 
     fn start_step(&mut self, ms: u64, step: Step) {
         if self.seen_steps.insert(step) {
             self.shown_step = Some(step);
             // The review ends with its approval, so that its last frame shows the plan.
-            self.push(self.approved_ms.unwrap_or(ms), step.title(), step.id());
+            let mut chapter = Chapter::new(self.approved_ms.unwrap_or(ms), step.title(), step.id());
+            // A change passes through the steps of a setup, whose captions would mislead.
+            if !matches!(step, Step::Preflight | Step::Verify) {
+                chapter.caption = self.highlights.change_caption().or(chapter.caption);
+            }
+            self.add(chapter);
+        }
+    }
+
+    fn credit_user(&mut self, step: Step) {
+        let chapter = self.all.iter_mut().rfind(|chapter| chapter.key == step.id());
+        if let Some(caption) = chapter.and_then(|chapter| chapter.caption.as_mut())
+            && self.highlights.change_caption().is_none()
+            && !caption.starts_with(BY_HAND)
+        {
+            caption.insert_str(0, BY_HAND);
         }
     }
 
@@ -306,21 +418,30 @@ impl ChapterBuilder {
     }
 
     fn push(&mut self, ms: u64, title: &str, key: &str) {
+        self.add(Chapter::new(ms, title, key));
+    }
+
+    fn add(&mut self, mut chapter: Chapter) {
         self.approved_ms = None;
 
-        let mut chapter = Chapter::new(ms, title, key);
         match self.after_result.take() {
-            Some(earlier) if earlier.key == key => chapter.ms = earlier.ms,
+            Some(earlier) if earlier.key == chapter.key => chapter.ms = earlier.ms,
             earlier => self.all.extend(earlier),
         }
         self.all.push(chapter);
     }
 }
 
+/// Whether `highlight` is the event with which `chapter` begins, so that it only lends its caption.
+fn opens(highlight: &Chapter, chapter: &Chapter) -> bool {
+    matches!(
+        (chapter.key.as_str(), highlight.key.as_str()),
+        ("drill", "drill" | "split") | ("drill-restart", "drill-return") | ("changes", "change")
+    )
+}
+
 #[cfg(test)]
 mod tests {
-    use itertools::Itertools;
-
     use super::*;
     use crate::logic::record::PageView;
 
@@ -386,6 +507,24 @@ mod tests {
 
         let keys: Vec<_> = chapters.all.iter().skip(2).map(|c| (c.ms, c.key.as_str())).collect();
         assert_eq!(keys, [(20, "preflight"), (30, "ready"), (40, "changes"), (50, "end")]);
+    }
+
+    #[test]
+    fn a_bookmark_keeps_a_moment_of_its_own_if_the_next_key_acts_in_the_same_millisecond() {
+        for (restart_ms, marked_ms) in [(20, 19), (21, 20)] {
+            let mut chapters = ChapterBuilder { awaits_restart: true, ..ChapterBuilder::default() };
+            let starting = DrillEvent::Starting { node: "n1".parse().unwrap() };
+            for (ms, event) in [
+                (10, Event::Ready),
+                (20, Event::Marked { text: "New leader".to_owned() }),
+                (restart_ms, Event::Drill { what: starting }),
+            ] {
+                chapters.apply(ms, &Record::new(ms, event));
+            }
+
+            let all = chapters.all();
+            assert_eq!((all[1].ms, index_at(&all, all[1].ms)), (marked_ms, Some(1)));
+        }
     }
 
     #[test]

@@ -5,7 +5,7 @@
 use std::ops::Range;
 
 use super::{
-    chapters::{Chapter, STILL_MS, index_at, spans},
+    chapters::{Chapter, STILL_MS, index_at, spans, whole_spans},
     narration::{Narration, Poster},
 };
 use crate::{base::units::elapsed, logic::script::Step};
@@ -71,7 +71,7 @@ impl Excerpt {
             return Err(ExcerptError::UnknownCut(cut.at.clone()));
         }
 
-        let narrated = self.narration.annotate(logged);
+        let narrated = self.narration.annotate(logged, end_ms);
         let moments = Moments { logged, shown: &narrated, end_ms };
         let start = self.from.as_ref().map_or(Ok(0..0), |from| moments.find(from, 0))?.start;
         let end = self.to.as_ref().map_or(Ok(0..u64::MAX), |to| moments.find(to, start))?.end;
@@ -123,7 +123,7 @@ fn poster_chapter(poster: &Poster, ms: u64) -> Chapter {
         caption: Some(poster.caption.clone()).filter(|says| !says.is_empty()),
         cut_ms: Some(ms + 1),
         hold_ms: STILL_MS,
-        is_repeat: false,
+        ..Chapter::default()
     }
 }
 
@@ -146,7 +146,8 @@ impl Moments<'_> {
         let has_ticks = |chapter: &Chapter| {
             Step::BOOTSTRAP.iter().any(|step| step.has_tasks() && step.id() == chapter.key)
         };
-        let is_step = spans(self.shown).any(|(chapter, shown)| shown == span && has_ticks(chapter));
+        let mut shown = whole_spans(self.shown).into_iter();
+        let is_step = shown.any(|(chapter, shown)| shown == span && has_ticks(chapter));
         let ms = if is_step && !span.is_empty() { span.end - 1 } else { span.start };
 
         let first_ms = self.logged.first().map_or(0, |first| first.ms);
@@ -183,19 +184,19 @@ impl Moments<'_> {
 
     /// The chapters with this key; or else with this title, as narrated or as logged.
     fn named(&self, name: &str) -> Vec<Range<u64>> {
-        let titled = |chapters| {
-            spans(chapters)
-                .filter(|(chapter, _)| chapter.title.eq_ignore_ascii_case(name))
-                .collect()
-        };
-        let keyed: Vec<_> = spans(self.logged).filter(|(chapter, _)| chapter.key == name).collect();
-        let matches = [keyed, titled(self.shown), titled(self.logged)];
+        let [logged, shown] = [self.logged, self.shown].map(whole_spans);
+        let has_title = |(chapter, _): &&(&Chapter, _)| chapter.title.eq_ignore_ascii_case(name);
+        let matches: [Vec<_>; 3] = [
+            logged.iter().filter(|(chapter, _)| chapter.key == name).collect(),
+            shown.iter().filter(has_title).collect(),
+            logged.iter().filter(has_title).collect(),
+        ];
         let matches = matches.into_iter().find(|matches| !matches.is_empty()).unwrap_or_default();
 
         // A narrated chapter includes the skipped ones after it.
-        let with_skipped = |(chapter, span): (&Chapter, _)| {
+        let with_skipped = |(chapter, span): &(&Chapter, Range<u64>)| {
             let is_same = |shown: &Chapter| (shown.ms, &shown.key) == (chapter.ms, &chapter.key);
-            spans(self.shown).find(|(shown, _)| is_same(shown)).map_or(span, |(_, whole)| whole)
+            shown.iter().find(|(shown, _)| is_same(shown)).map_or(span, |(_, whole)| whole).clone()
         };
         matches.into_iter().map(with_skipped).collect()
     }

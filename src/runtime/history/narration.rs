@@ -1,40 +1,20 @@
 //! Presenter notes for a run's chapters, from a TOML file next to the log. Pure.
 
-use std::{collections::HashMap, fmt::Write, time::Duration};
+use std::{collections::HashMap, fmt::Write, iter, time::Duration};
 
 use serde::{Deserialize, Deserializer, de::Error};
 
-use super::chapters::{Chapter, STILL_MS};
+use super::{
+    chapters::{Chapter, spans},
+    timeline::MAX_IDLE_MS,
+};
 use crate::base::{sanitize, units::elapsed};
 
 const MAX_HOLD_SECONDS: f64 = 60.0;
 /// The title of skipped chapters that have no chapter before them.
 const LEAD_IN: &str = "Beginning";
-
-/// The key, the caption and the hold of each chapter that a presenter need not narrate.
-const DEFAULTS: [(&str, &str, u64); 16] = [
-    ("preflight", "quorate checks every machine, and changes nothing.", 0),
-    ("ready", "The plan. Nothing changes until it is approved.", STILL_MS),
-    ("changes", "quorate carries out the plan, one change at a time.", 0),
-    ("members", "The member list changes one member at a time.", 0),
-    ("certificates", "Certificates let each member prove who it is.", STEP_HOLD_MS),
-    ("install", "Every machine gets the same etcd.", STEP_HOLD_MS),
-    (
-        "configure",
-        "Each member learns its name, its addresses, and who the others are.",
-        STEP_HOLD_MS,
-    ),
-    ("start", "A member is ready once a majority runs and has elected a leader.", STILL_MS),
-    ("verify", "The answers of the members show that they form one cluster.", 0),
-    ("reset", "etcd is stopped, and its files and data are moved aside.", 0),
-    ("end", "The result of the run.", STILL_MS),
-    ("prediction", "A member is about to be stopped. What will happen?", STEP_HOLD_MS),
-    ("drill", "A client keeps writing while a member is stopped.", STEP_HOLD_MS),
-    ("drill-restart", "The member returns. Then every acknowledged write is looked up.", STILL_MS),
-    ("wizard-nodes", "The wizard logs in to each machine, and changes nothing.", 0),
-    ("wizard-etcd", "The settings follow from what the cluster is for.", 0),
-];
-const STEP_HOLD_MS: u64 = 1200;
+/// A default caption stays at least this long.
+const READING_MS: u64 = 3000;
 
 /// A parsed narration file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -114,29 +94,9 @@ impl Narration {
         Ok(narration)
     }
 
-    /// Adds a caption, and a pause on the result, for each chapter that has no entry.
-    #[must_use]
-    pub fn with_defaults(mut self) -> Self {
-        for (key, caption, hold_ms) in DEFAULTS {
-            if self.chapter.iter().all(|entry| entry.at != key) {
-                let at = key.to_owned();
-                let caption = caption.to_owned();
-                self.chapter.push(ChapterCaption {
-                    at,
-                    title: None,
-                    caption,
-                    skip: false,
-                    cut: false,
-                    hold_ms,
-                });
-            }
-        }
-        self
-    }
-
     /// Without a poster of the presenter's own, opens on the first result, if that is shown.
     pub fn set_default_poster(&mut self, logged: &[Chapter]) {
-        let is_shown = self.annotate(logged).iter().any(|chapter| chapter.key == "end");
+        let is_shown = self.annotate(logged, u64::MAX).iter().any(|chapter| chapter.key == "end");
         if self.poster.is_none() && is_shown {
             let caption = "The result first, and then how it came about.".to_owned();
             self.poster =
@@ -144,44 +104,60 @@ impl Narration {
         }
     }
 
-    /// Pairs each chapter with the entry that applies to it.
+    /// Pairs each chapter of a run that ends at `end_ms` with its entry, or else with its defaults.
     fn entries<'a>(
-        &'a self,
+        &self,
         chapters: &'a [Chapter],
-    ) -> impl Iterator<Item = (&'a Chapter, Option<&'a ChapterCaption>)> {
+        end_ms: u64,
+    ) -> Vec<(&'a Chapter, ChapterCaption)> {
         let mut occurrences: HashMap<&str, usize> = HashMap::new();
-        chapters.iter().map(move |chapter| {
+        let mut is_within_entry = false;
+        let entry = |(chapter, hold_ms): (&'a Chapter, u64)| {
             let nth = occurrences.entry(&chapter.key).and_modify(|nth| *nth += 1).or_insert(1);
-            let entries = self.chapter.iter().filter(|entry| entry.at == chapter.key);
-            (chapter, entries.take(*nth).last())
-        })
+            let own = self.chapter.iter().filter(|entry| entry.at == chapter.key).take(*nth).last();
+            if !chapter.is_highlight() {
+                is_within_entry = own.is_some();
+            }
+
+            // An entry's caption, cut and hold cover the highlights that have none of their own.
+            let skip = is_within_entry;
+            let default = || ChapterCaption {
+                at: chapter.key.clone(),
+                title: None,
+                caption: chapter.caption.clone().unwrap_or_default(),
+                skip,
+                cut: false,
+                hold_ms: if skip { 0 } else { hold_ms },
+            };
+            (chapter, own.cloned().unwrap_or_else(default))
+        };
+        chapters.iter().zip(reading_holds(chapters, end_ms)).map(entry).collect()
     }
 
     /// A presenter who writes several entries for a step wants several chapters.
-    fn has_one_entry_for(&self, key: &str) -> bool {
-        self.chapter.iter().filter(|entry| entry.at == key).count() == 1
+    fn has_several_entries_for(&self, key: &str) -> bool {
+        self.chapter.iter().filter(|entry| entry.at == key).count() > 1
     }
 
-    /// Gives each chapter its title and caption, and drops those to skip or to cut.
-    pub fn annotate(&self, chapters: &[Chapter]) -> Vec<Chapter> {
+    /// Gives each chapter of a run that ends at `end_ms` its title, caption and hold, and drops
+    /// those to skip or to cut.
+    pub fn annotate(&self, chapters: &[Chapter], end_ms: u64) -> Vec<Chapter> {
         let mut narrated: Vec<Chapter> = Vec::new();
-        for (index, (chapter, entry)) in self.entries(chapters).enumerate() {
-            let previous = narrated.last_mut().filter(|previous| previous.cut_ms.is_none());
-
-            match (entry, previous) {
-                (None, _) => narrated.push(chapter.clone()),
-                (Some(entry), Some(previous)) if entry.cut => previous.cut_ms = Some(chapter.ms),
-                (Some(entry), Some(previous)) if entry.skip => previous.hold_ms += entry.hold_ms,
-                (Some(entry), None) if entry.cut || (entry.skip && index > 0) => {}
-                (Some(entry), None) if entry.skip => {
+        for (index, (chapter, entry)) in self.entries(chapters, end_ms).into_iter().enumerate() {
+            let ChapterCaption { title, caption, skip, cut, hold_ms, .. } = entry;
+            match narrated.last_mut().filter(|previous| previous.cut_ms.is_none()) {
+                Some(previous) if cut => previous.cut_ms = Some(chapter.ms),
+                Some(previous) if skip => previous.hold_ms += hold_ms,
+                None if cut || (skip && index > 0) => {}
+                None if skip => {
                     let title = LEAD_IN.to_owned();
-                    narrated.push(Chapter { title, hold_ms: entry.hold_ms, ..chapter.clone() });
+                    narrated.push(Chapter { title, caption: None, hold_ms, ..chapter.clone() });
                 }
-                (Some(entry), _) => narrated.push(Chapter {
-                    title: entry.title.clone().unwrap_or_else(|| chapter.title.clone()),
-                    caption: Some(entry.caption.clone()).filter(|caption| !caption.is_empty()),
-                    hold_ms: chapter.hold_ms + entry.hold_ms,
-                    is_repeat: chapter.is_repeat && self.has_one_entry_for(&chapter.key),
+                _ => narrated.push(Chapter {
+                    title: title.unwrap_or_else(|| chapter.title.clone()),
+                    caption: Some(caption).filter(|caption| !caption.is_empty()),
+                    hold_ms: chapter.hold_ms + hold_ms,
+                    is_repeat: chapter.is_repeat && !self.has_several_entries_for(&chapter.key),
                     ..chapter.clone()
                 }),
             }
@@ -190,8 +166,31 @@ impl Narration {
     }
 }
 
-/// `narration` as a file with an entry for each chapter, for a presenter to edit.
-pub fn template(chapters: &[Chapter], narration: &Narration) -> String {
+/// The hold that each chapter needs so that its default caption can be read. Playback may shorten
+/// a chapter to one gap, so no more time than that counts.
+fn reading_holds(chapters: &[Chapter], end_ms: u64) -> Vec<u64> {
+    let spans: Vec<_> = spans(chapters).collect();
+    let mut holds = Vec::new();
+    // Chapters that share a caption share its time.
+    for group in spans.chunk_by(|(one, _), (next, _)| one.caption == next.caption) {
+        let (Some((_, first)), Some((chapter, last))) = (group.first(), group.last()) else {
+            continue;
+        };
+        let played_ms = last.end.min(end_ms).saturating_sub(first.start).min(MAX_IDLE_MS);
+        let hold_ms = match chapter.caption {
+            None => 0,
+            // The caption has been read, but the step's last tick has to be seen.
+            Some(_) if chapter.is_repeat => READING_MS - MAX_IDLE_MS,
+            Some(_) => READING_MS.saturating_sub(played_ms + chapter.hold_ms),
+        };
+        holds.extend(iter::repeat_n(0, group.len() - 1).chain([hold_ms.next_multiple_of(100)]));
+    }
+    holds
+}
+
+/// `narration` as a file with an entry for each chapter of a run that ends at `end_ms`, for a
+/// presenter to edit.
+pub fn template(chapters: &[Chapter], end_ms: u64, narration: &Narration) -> String {
     let mut text = "# Captions for a recorded run. A chapter can also have:\n\
                     #   cut = true     removes it\n\
                     #   skip = true    makes it a part of the chapter before it\n\
@@ -201,12 +200,11 @@ pub fn template(chapters: &[Chapter], narration: &Narration) -> String {
         let _ = write!(text, "\n[poster]\n{}", caption_keys(at, title, caption));
     }
 
-    for (chapter, entry) in narration.entries(chapters) {
-        let title = entry.and_then(|entry| entry.title.as_ref()).unwrap_or(&chapter.title);
-        let keys = caption_keys(&chapter.key, title, entry.map_or("", |entry| &entry.caption));
+    for (chapter, entry) in narration.entries(chapters, end_ms) {
+        let title = entry.title.as_ref().unwrap_or(&chapter.title);
+        let keys = caption_keys(&chapter.key, title, &entry.caption);
         let _ = write!(text, "\n# {}\n[[chapter]]\n{keys}", elapsed(chapter.ms));
 
-        let Some(entry) = entry else { continue };
         if entry.cut {
             text.push_str("cut = true\n");
         }
@@ -244,7 +242,7 @@ mod tests {
     #[test]
     fn captions_for_the_same_key_apply_in_order() {
         let text = "chapter = [{ at = 'end', says = 'up' }, { at = 'end', says = 'repaired' }]";
-        let narrated = Narration::parse(text).unwrap().annotate(&["end"; 3].map(chapter));
+        let narrated = Narration::parse(text).unwrap().annotate(&["end"; 3].map(chapter), 7);
         let captions: Vec<_> = narrated.into_iter().filter_map(|chapter| chapter.caption).collect();
         assert_eq!(captions, ["up", "repaired", "repaired"]);
     }
@@ -257,7 +255,7 @@ mod tests {
         let title = "Quorum".to_owned();
         let caption = Some("Three are up.".to_owned());
         assert_eq!(
-            Narration::parse(text).unwrap().annotate(&chapters),
+            Narration::parse(text).unwrap().annotate(&chapters, 7),
             [chapter("install"), Chapter { title, caption, ..chapter("start") }]
         );
         assert!(Narration::parse("[[chapter]]\nat = \"start\"\nsay = \"x\"\n").is_err());
@@ -265,12 +263,13 @@ mod tests {
 
     #[test]
     fn a_starter_changes_nothing_until_it_is_filled_in() {
-        let chapters = ["ready", "Jo's \"mark\"", "ready"].map(chapter);
-        let defaults = Narration::default().with_defaults();
-        let by_default = defaults.annotate(&chapters);
+        let mut chapters = ["ready", "Jo's \"mark\"", "ready"].map(chapter);
+        chapters[0].caption = Some("The plan.".to_owned());
+        let defaults = Narration::default();
+        let by_default = defaults.annotate(&chapters, 7);
         assert!(by_default[0].caption.is_some() && by_default[0].hold_ms > 0);
         assert_eq!(
-            Narration::parse(&template(&chapters, &defaults)).unwrap().annotate(&chapters),
+            Narration::parse(&template(&chapters, 7, &defaults)).unwrap().annotate(&chapters, 7),
             by_default
         );
     }

@@ -19,7 +19,7 @@ use self::{
     source::{Lines, Source},
 };
 pub use super::chapters::Chapter;
-use super::migrate::run_log::Migration;
+use super::{gaps::Gap, migrate::run_log::Migration};
 use crate::{
     base::input_file::{self, FileKind},
     cluster::MemberPlan,
@@ -40,7 +40,7 @@ pub fn chapters(events: &[Record]) -> Vec<Chapter> {
     for record in events {
         chapters.apply(record.ms, record);
     }
-    chapters.all
+    chapters.all()
 }
 
 /// Parses an untrusted log that is in memory, and skips the lines that cannot be read.
@@ -70,14 +70,6 @@ pub enum RunLogError {
     Newer(PathBuf, String, u32),
     #[error("{0} is not a run log")]
     NotARunLog(PathBuf),
-}
-
-/// A pause between two events.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Gap {
-    /// The time of the preceding event, relative to the start of the run.
-    pub ms: u64,
-    pub duration_ms: u64,
 }
 
 /// A run log, open for reading.
@@ -152,12 +144,12 @@ impl RunLogReader {
     }
 
     pub fn chapters(&self) -> &[Chapter] {
-        &self.scan.chapters.all
+        &self.scan.chapters
     }
 
-    /// The pauses between events that are longer than a second.
+    /// The stretches in which nothing changes.
     pub fn gaps(&self) -> &[Gap] {
-        &self.scan.gaps
+        &self.scan.gaps.all
     }
 
     /// Describes the parts of the log that could not be read, one sentence each.

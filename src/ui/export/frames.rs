@@ -1,10 +1,8 @@
 //! Renders events into timed frames, skipping frames that do not change.
 //!
-//! Playback follows the run's timing, except that a period in which only the clock changes is cut
-//! to [`RenderOptions::idle_ms`]. The chapters say which parts of the run are shown. The time in a
-//! shell that was not recorded is left out.
+//! The frames follow the [`Timeline`] of the given chapters, as a replay does.
 
-use std::{mem, ops::Range, sync::Arc, time::Duration};
+use std::{mem, sync::Arc, time::Duration};
 
 use jiff::tz::Offset;
 use ratatui::{Terminal, backend::TestBackend, buffer::Buffer};
@@ -12,24 +10,25 @@ use ratatui::{Terminal, backend::TestBackend, buffer::Buffer};
 use super::footer;
 use crate::{
     logic::record::{Event, Record},
-    runtime::history::chapters::{Chapter, index_at, spans},
+    runtime::history::{
+        chapters::{Chapter, index_at},
+        gaps::gaps,
+        timeline::{MAX_IDLE_MS, Take, Timeline},
+    },
     ui::screen::{
-        Capabilities, Computer, Context, Model, Msg, PageId, RunMode, Source, follow_replay,
-        update, view,
+        Capabilities, Computer, Context, Model, Msg, RunMode, Source, follow_replay, update, view,
     },
 };
 
 /// Matches the frame rate of the live screen.
 const MIN_FRAME_INTERVAL_MS: u64 = 33;
-/// The upper bound on [`RenderOptions::idle_ms`].
-const MAX_IDLE_MS: u64 = 60_000;
 
 /// The terminal size and timing of a recording.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RenderOptions {
     pub columns: u16,
     pub rows: u16,
-    /// Longer pauses are cut to this length.
+    /// A longer stretch without a change is cut to this length.
     pub idle_ms: u64,
     /// The minimum time between frames. Values below the live screen's interval have no effect.
     pub frame_interval_ms: u64,
@@ -42,7 +41,7 @@ impl Default for RenderOptions {
         Self {
             columns: 80,
             rows: 24,
-            idle_ms: 2000,
+            idle_ms: MAX_IDLE_MS,
             frame_interval_ms: MIN_FRAME_INTERVAL_MS,
             offset: None,
         }
@@ -72,17 +71,31 @@ pub fn render_frames<E>(
     options: &RenderOptions,
     on_frame: impl FnMut(&Frame<'_>) -> Result<(), E>,
 ) -> Result<(), E> {
-    let Some(first) = events.first() else { return Ok(()) };
-    let takes = Take::all(chapters, first.ms);
-    let mut recorder = Recorder::new(options, chapters, on_frame);
-    recorder.total_events = takes.iter().map(|take| take.events(events).len()).sum();
-    let at_ms = takes.iter().try_fold(0, |at_ms, take| recorder.record(events, take, at_ms))?;
+    let Some(last) = events.last() else { return Ok(()) };
+    let timeline = Timeline::new(&gaps(events), last.ms, Some(options.idle_ms), chapters);
+    let mut recorder = Recorder {
+        options,
+        on_frame,
+        events,
+        chapters,
+        duration_ms: timeline.duration_ms(),
+        model: new_model(options, Source::Export),
+        applied: 0,
+        begun: 0,
+        last: None,
+    };
+
+    // Nobody would see a take of a single millisecond, unless it is the last one.
+    let Some((last_take, takes)) = timeline.takes().split_last() else { return Ok(()) };
+    for take in takes.iter().filter(|take| take.end_ms > take.start_ms + 1).chain([last_take]) {
+        recorder.record(take)?;
+    }
 
     // A recording ends with its last frame, so a frame that has to stay is repeated.
-    let lingers = chapters.last().is_some_and(|last| last.hold_ms > 0 || last.cut_ms.is_some());
-    let Recorder { last, run_ms, mut on_frame, .. } = recorder;
-    if lingers && let Some(last) = last {
-        on_frame(&Frame { at_ms, run_ms, chapters: Vec::new(), percent: 100, buffer: &last })?;
+    let Recorder { last, duration_ms: at_ms, mut on_frame, .. } = recorder;
+    if let Some((_, buffer)) = last.filter(|(shown_ms, _)| *shown_ms < at_ms) {
+        let run_ms = last_take.last_ms;
+        on_frame(&Frame { at_ms, run_ms, chapters: Vec::new(), percent: 100, buffer: &buffer })?;
     }
     Ok(())
 }
@@ -101,38 +114,6 @@ pub fn recorded_size(events: &[Record]) -> Option<(u16, u16)> {
         _ => None,
     });
     windows.reduce(|largest, window| (largest.0.max(window.0), largest.1.max(window.1)))
-}
-
-/// Chapters that follow each other without a cut or a hold.
-struct Take {
-    /// The chapters' indices.
-    chapters: Range<usize>,
-    /// In run time.
-    span: Range<u64>,
-    hold_ms: u64,
-}
-
-impl Take {
-    fn all(chapters: &[Chapter], first_ms: u64) -> Vec<Self> {
-        if chapters.is_empty() {
-            return vec![Self { chapters: 0..0, span: first_ms..u64::MAX, hold_ms: 0 }];
-        }
-        let mut takes: Vec<Self> = Vec::new();
-        for (index, (chapter, span)) in spans(chapters).enumerate() {
-            let continued = takes.pop_if(|last| last.span.end == span.start && last.hold_ms == 0);
-            let (first, start_ms) = continued
-                .map_or((index, span.start), |last| (last.chapters.start, last.span.start));
-            let hold_ms = chapter.hold_ms;
-            takes.push(Self { chapters: first..index + 1, span: start_ms..span.end, hold_ms });
-        }
-        takes
-    }
-
-    /// The indices of the events after the take's first frame.
-    fn events(&self, events: &[Record]) -> Range<usize> {
-        let start = events.partition_point(|record| record.ms <= self.span.start);
-        start..events.partition_point(|record| record.ms < self.span.end)
-    }
 }
 
 /// Renders the screen as it was `ms` milliseconds into the run.
@@ -201,174 +182,75 @@ fn draw(model: &Model, options: &RenderOptions) -> Buffer {
 struct Recorder<'a, S> {
     options: &'a RenderOptions,
     on_frame: S,
-    model: Model,
+    events: &'a [Record],
     chapters: &'a [Chapter],
-    /// The indices of the current take's chapters that have not begun.
-    upcoming: Range<usize>,
+    /// The length of the recording.
+    duration_ms: u64,
+    model: Model,
     /// How many events the model has.
     applied: usize,
-    rendered_events: usize,
-    /// The number of events in all takes.
-    total_events: usize,
-    /// Chapters that start at the next frame.
-    pending_chapters: Vec<Chapter>,
-    last: Option<Buffer>,
-    /// The run time recorded so far.
-    run_ms: u64,
-    /// The last frame that changed more than the clock.
-    last_activity: FrameTime,
-    /// The playback time, which stands still in a shell that was not recorded.
-    paused_at_ms: Option<u64>,
+    /// How many chapters the frames so far have announced.
+    begun: usize,
+    /// The latest frame, and its playback time.
+    last: Option<(u64, Buffer)>,
 }
 
-#[derive(Clone, Copy, Default)]
-struct FrameTime {
-    /// The time since the start of the run.
-    run_ms: u64,
-    /// The time since the start of the recording.
-    at_ms: u64,
-}
+impl<S, E> Recorder<'_, S>
+where
+    S: FnMut(&Frame<'_>) -> Result<(), E>,
+{
+    fn record(&mut self, take: &Take) -> Result<(), E> {
+        let interval = self.options.frame_interval_ms.max(MIN_FRAME_INTERVAL_MS);
+        // There is nothing to show before the first event.
+        let mut ms = take.first_ms.max(self.events.first().map_or(0, |first| first.ms));
+        loop {
+            self.seek(ms);
+            self.capture(take, ms)?;
 
-impl<'a, S> Recorder<'a, S> {
-    fn new(options: &'a RenderOptions, chapters: &'a [Chapter], on_frame: S) -> Self {
-        Self {
-            options,
-            on_frame,
-            model: new_model(options, Source::Export),
-            chapters,
-            upcoming: 0..0,
-            applied: 0,
-            rendered_events: 0,
-            total_events: 0,
-            pending_chapters: Vec::new(),
-            last: None,
-            run_ms: 0,
-            last_activity: FrameTime::default(),
-            paused_at_ms: None,
+            let upcoming = self.events.iter().skip(self.applied).map(|record| record.ms);
+            let mut upcoming = upcoming.take_while(|ms| *ms <= take.last_ms).peekable();
+            let next_second = (ms / 1000 + 1) * 1000;
+            ms = match upcoming.peek() {
+                // Events within one interval share a frame, as on the live screen.
+                Some(&first_ms) if first_ms <= next_second => {
+                    let until = first_ms.saturating_add(interval);
+                    upcoming.take_while(|ms| *ms < until).fold(ms + 1, u64::max)
+                }
+                _ if next_second <= take.last_ms => next_second,
+                _ => return Ok(()),
+            };
         }
     }
 
-    fn idle_limit(&self) -> u64 {
-        self.options.idle_ms.min(MAX_IDLE_MS)
-    }
-
-    /// The playback time of `ms`, if only the clock changes until then.
-    fn playback_ms(&self, ms: u64) -> u64 {
-        let FrameTime { run_ms, at_ms } = self.last_activity;
-        self.paused_at_ms
-            .unwrap_or(at_ms.saturating_add(ms.saturating_sub(run_ms).min(self.idle_limit())))
-    }
-
-    /// Brings the model to the state after the first `count` events.
-    fn seek(&mut self, events: &[Record], count: usize) {
+    /// Brings the model to the state after the events up to `ms`.
+    fn seek(&mut self, ms: u64) {
+        let count = self.events.partition_point(|record| record.ms <= ms);
         if count < self.applied {
             self.model = new_model(self.options, Source::Export);
             self.applied = 0;
         }
-        for record in events.iter().take(count).skip(self.applied) {
+        for record in self.events.get(self.applied..count).unwrap_or_default() {
             apply_event(&mut self.model, record);
         }
         self.applied = count;
     }
 
-    /// Renders a take that begins at the playback time `at_ms`, and returns when it ends.
-    fn record<E>(&mut self, events: &[Record], take: &Take, at_ms: u64) -> Result<u64, E>
-    where
-        S: FnMut(&Frame<'_>) -> Result<(), E>,
-    {
-        let range = take.events(events);
-        self.seek(events, range.start);
-        self.upcoming = take.chapters.clone();
-        self.last_activity = FrameTime { run_ms: take.span.start, at_ms };
-        self.capture(take.span.start, true)?;
+    fn capture(&mut self, take: &Take, run_ms: u64) -> Result<(), E> {
+        let mut buffer = render_at(&mut self.model, run_ms, self.options);
+        footer::draw(self.chapters, Some(take.chapter), &mut buffer);
 
-        let interval = self.options.frame_interval_ms.max(MIN_FRAME_INTERVAL_MS);
-        while let Some(remaining @ [first, ..]) = events.get(self.applied..range.end) {
-            // Events within one interval share a frame, as on the live screen.
-            let until = first.ms.max(self.run_ms).saturating_add(interval);
-            let batch = remaining.iter().map(|record| record.ms).take_while(|ms| *ms < until);
-            let count = batch.clone().count();
-            let ms = batch.fold(self.run_ms, u64::max);
-
-            self.tick_until(first.ms)?;
-            self.seek(events, self.applied + count);
-            self.rendered_events += count;
-            self.capture(ms, self.applied == range.end)?;
-        }
-
-        let end_ms = take.span.end.min(events.last().map_or(0, |last| last.ms));
-        self.tick_until(end_ms)?;
-        Ok(self.paused_at_ms.unwrap_or(self.playback_ms(end_ms) + take.hold_ms))
-    }
-
-    /// Captures one frame per second, up to `until` or the idle limit.
-    fn tick_until<E>(&mut self, until: u64) -> Result<(), E>
-    where
-        S: FnMut(&Frame<'_>) -> Result<(), E>,
-    {
-        let end = until.min(self.last_activity.run_ms.saturating_add(self.idle_limit()));
-        let mut second = (self.run_ms / 1000 + 1) * 1000;
-        while second < end {
-            self.capture(second, false)?;
-            second += 1000;
-        }
-        Ok(())
-    }
-
-    fn capture<E>(&mut self, ms: u64, force: bool) -> Result<(), E>
-    where
-        S: FnMut(&Frame<'_>) -> Result<(), E>,
-    {
-        self.run_ms = ms;
-        self.begin_chapters(ms);
-        let mut buffer = render_at(&mut self.model, ms, self.options);
-        let is_unrecorded = self.model.page == PageId::ByHand
-            && self.model.pages.lab.by_hand.lacks_recording(&self.model);
-        if is_unrecorded && self.last.is_some() {
-            self.paused_at_ms = Some(self.playback_ms(ms));
-            return Ok(());
-        }
-        if let Some(at_ms) = self.paused_at_ms.take() {
-            self.last_activity = FrameTime { run_ms: ms, at_ms };
-        }
-        footer::draw(self.chapters, self.upcoming.start.checked_sub(1), &mut buffer);
-
-        let has_changed = self.last.as_ref() != Some(&buffer);
-        let body_changed = self.has_body_changed(&buffer);
-        let is_within_idle_limit =
-            ms.saturating_sub(self.last_activity.run_ms) <= self.idle_limit();
-        let shows_change = has_changed && (body_changed || force || is_within_idle_limit);
-        if !shows_change && self.pending_chapters.is_empty() {
+        let announced = mem::replace(&mut self.begun, take.chapter + 1);
+        let chapters = self.chapters.get(announced..self.begun).unwrap_or_default();
+        let chapters: Vec<_> = chapters.iter().filter(|new| !new.is_repeat).cloned().collect();
+        if chapters.is_empty() && self.last.as_ref().is_some_and(|(_, last)| *last == buffer) {
             return Ok(());
         }
 
-        let at_ms = self.playback_ms(ms);
-        if body_changed {
-            self.last_activity = FrameTime { run_ms: ms, at_ms };
-        }
-        let chapters = mem::take(&mut self.pending_chapters);
-        let percent = (100 * self.rendered_events / self.total_events.max(1)) as u64;
-        let frame = Frame { at_ms, run_ms: ms, chapters, percent, buffer: &buffer };
-        (self.on_frame)(&frame)?;
-        self.last = Some(buffer);
+        let at_ms = take.to_playback_ms(run_ms);
+        let percent = 100 * at_ms / self.duration_ms.max(1);
+        (self.on_frame)(&Frame { at_ms, run_ms, chapters, percent, buffer: &buffer })?;
+        self.last = Some((at_ms, buffer));
         Ok(())
-    }
-
-    /// Queues the chapters that have begun by `ms` for the next frame.
-    fn begin_chapters(&mut self, ms: u64) {
-        let upcoming = self.chapters.get(self.upcoming.clone()).unwrap_or_default();
-        for chapter in upcoming.iter().take_while(|chapter| chapter.ms <= ms) {
-            self.pending_chapters
-                .extend(Some(chapter.clone()).filter(|chapter| !chapter.is_repeat));
-            self.upcoming.start += 1;
-        }
-    }
-
-    /// Whether `buffer` differs from the last frame below the first row, which has the clock.
-    fn has_body_changed(&self, buffer: &Buffer) -> bool {
-        let body = usize::from(self.options.columns)..;
-        let Some(last) = &self.last else { return true };
-        last.content.get(body.clone()) != buffer.content.get(body)
     }
 }
 

@@ -3,11 +3,8 @@
 use std::sync::Arc;
 
 use crate::{
-    app::{
-        Exit, FailedTo, Result,
-        recordings::{MAX_IDLE_MS, open_demo},
-    },
-    runtime::history::{narration::Narration, run_log_reader::RunLogReader},
+    app::{Exit, FailedTo, Result, recordings::open_demo},
+    runtime::history::{narration::Narration, run_log_reader::RunLogReader, timeline::MAX_IDLE_MS},
     ui::{
         screen::{self, Computer, Context, Model},
         terminal::{self, ReplayOptions},

@@ -49,9 +49,12 @@ impl ReplayOptions {
         let idle = if self.follow { None } else { self.max_idle_ms };
         // A log that is still being written can lack a chapter that the excerpt names.
         let chapters = self.excerpt.chapters(reader.chapters(), reader.end_ms());
-        let chapters =
-            chapters.unwrap_or_else(|_| self.excerpt.narration.annotate(reader.chapters()));
-        Timeline::new(reader.gaps(), reader.end_ms(), idle).with_chapters(chapters)
+        let chapters = chapters.unwrap_or_else(|_| {
+            self.excerpt.narration.annotate(reader.chapters(), reader.end_ms())
+        });
+        let timeline = Timeline::new(reader.gaps(), reader.end_ms(), idle, &chapters);
+        let chapters = timeline.place(chapters);
+        (timeline, chapters)
     }
 }
 

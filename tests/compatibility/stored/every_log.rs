@@ -12,11 +12,11 @@ use ratatui::buffer::Cell;
 
 use super::{files, quorate, says};
 
-/// The list of chapters, and the last screen.
+/// The list of chapters that older captions can name, and the last screen.
 fn replay_on_screen(log: &Path) -> String {
     let reader = RunLogReader::open(log).unwrap();
     let mut text = String::new();
-    for chapter in reader.chapters() {
+    for chapter in reader.chapters().iter().filter(|chapter| !chapter.is_highlight()) {
         writeln!(text, "{:>7} ms  {}", chapter.ms, chapter.key).unwrap();
     }
 

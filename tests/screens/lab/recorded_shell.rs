@@ -88,7 +88,7 @@ fn a_shell_is_recorded_only_on_request_and_never_on_real_machines() {
 }
 
 #[test]
-fn an_export_leaves_out_a_shell_that_was_not_recorded() {
+fn an_export_shows_only_the_checklist_of_a_shell_that_was_not_recorded() {
     for (keys, is_shown) in [(&[][..], false), (&[KeyCode::Char('o')], true)] {
         let log = log_of(RunMode::Practice, keys);
         let mut text = String::new();
@@ -96,7 +96,8 @@ fn an_export_leaves_out_a_shell_that_was_not_recorded() {
             text.extend(frame.buffer.content.iter().map(ratatui::buffer::Cell::symbol));
             Ok::<(), std::convert::Infallible>(())
         });
-        assert_eq!((text.contains("root@icc-etcd-1"), lacks_shells(&log)), (is_shown, !is_shown));
+        assert!(text.contains("root@icc-etcd-1"), "{text}");
+        assert_eq!((text.contains("cat key.pem"), lacks_shells(&log)), (is_shown, !is_shown));
     }
 }
 

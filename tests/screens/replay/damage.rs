@@ -7,7 +7,6 @@ use proptest::prelude::*;
 use quorate::{
     logic::{record::Record, run_view::RunView},
     runtime::history::{
-        narration::Narration,
         run_log_reader::{RunLogError, RunLogReader},
         timeline::Timeline,
     },
@@ -149,9 +148,9 @@ fn render_all(bytes: &[u8]) -> Result<usize, RunLogError> {
         played.apply(record);
     }
     assert!(reader.state_at(u64::MAX) == played, "seeking to the end is playing to it");
-    let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
+    let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000), &[]);
     for run_ms in [reader.end_ms() / 2, reader.end_ms()] {
-        let chapters = Narration::default().annotate(reader.chapters());
+        let chapters = reader.chapters().to_vec();
         let (at, timeline) = (timeline.to_playback_ms(run_ms), timeline.clone());
         let state = State { timeline, chapters, position_ms: at, speed: 100, ..State::default() };
         let model = open_replay(Model::default(), state, reader.state_at(run_ms), false);

@@ -35,6 +35,12 @@ fn chapters(reader: &RunLogReader) -> Vec<Chapter> {
     Excerpt::from(narration()).chapters(reader.chapters(), reader.end_ms()).expect("chapters")
 }
 
+fn play(reader: &RunLogReader, chapters: Vec<Chapter>) -> (Timeline, Vec<Chapter>) {
+    let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000), &chapters);
+    let chapters = timeline.place(chapters);
+    (timeline, chapters)
+}
+
 #[test]
 fn every_chapter_has_a_caption() {
     let reader = demo();
@@ -45,8 +51,7 @@ fn every_chapter_has_a_caption() {
 #[test]
 fn every_second_of_the_replay_is_presentable() {
     let reader = demo();
-    let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
-    let (timeline, chapters) = timeline.with_chapters(chapters(&reader));
+    let (timeline, chapters) = play(&reader, chapters(&reader));
     let first_event_ms = reader.events(0).next_ms().expect("the log").expect("an event");
     let start = State { timeline, first_event_ms, chapters, speed: 100, ..State::default() };
     let frame = |position_ms| {
@@ -81,8 +86,7 @@ fn every_second_of_the_picture_is_presentable() {
 /// A talk that begins with the chapter of this index, paused.
 fn talk(first: usize) -> Model {
     let reader = demo();
-    let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
-    let (timeline, chapters) = timeline.with_chapters(chapters(&reader).split_off(first));
+    let (timeline, chapters) = play(&reader, chapters(&reader).split_off(first));
     let state =
         State { timeline, chapters, speed: 100, pause_at_chapters: true, ..State::default() };
     let (run, _) = reader.seek(state.run_ms());

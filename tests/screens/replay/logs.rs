@@ -5,7 +5,7 @@ use std::{fs, path::Path};
 
 use quorate::{
     logic::run_view::table,
-    runtime::history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
+    runtime::history::{run_log_reader::RunLogReader, timeline::Timeline},
     ui::screen::{Model, open_replay, replay::State},
 };
 
@@ -14,8 +14,8 @@ use crate::{draw, shared::snapshots::assert_snapshot};
 /// Renders a log's notes, its last page and its member table.
 fn render_end(path: &Path) -> String {
     let reader = RunLogReader::open(path).expect("a run log");
-    let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
-    let chapters = Narration::default().annotate(reader.chapters());
+    let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000), reader.chapters());
+    let chapters = timeline.place(reader.chapters().to_vec());
     let (at, speed) = (timeline.duration_ms(), 100);
     let state = State { timeline, chapters, position_ms: at, speed, ..State::default() };
     let (run, rest) = reader.seek(reader.end_ms());

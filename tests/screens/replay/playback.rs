@@ -8,7 +8,7 @@ use quorate::{
         run_view::RunView,
         script::Step,
     },
-    runtime::history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
+    runtime::history::{run_log_reader::RunLogReader, timeline::Timeline},
     ui::screen::{
         Effect, Model, Msg, Overlay, PageId, follow_replay, open_replay,
         replay::{self, SeekResult, State, StateUpdate},
@@ -25,8 +25,8 @@ const DRILL: &str = include_str!("../../fixtures/screens/drill.ndjson");
 /// A replay of `log`, at `ms` milliseconds.
 pub(crate) fn replayed(log: &'static str, ms: u64) -> Model {
     let reader = RunLogReader::from_bytes(log.as_bytes()).expect("a run log");
-    let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
-    let chapters = Narration::default().annotate(reader.chapters());
+    let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000), &[]);
+    let chapters = reader.chapters().to_vec();
     let (run, mut events) = reader.seek(ms);
     let next_ms = events.next_ms().expect("the log");
     let at = timeline.to_playback_ms(ms.min(reader.end_ms()));
@@ -176,8 +176,8 @@ fn a_talk_stops_at_every_chapter() {
         }
         stops += 1;
     }
-    // Preflight, the review, four steps, Verify and the result.
-    assert_eq!((model.page, stops), (PageId::Cluster, 8));
+    // Preflight, the review, four steps, the quorum, Verify and the result.
+    assert_eq!((model.page, stops), (PageId::Cluster, 9));
 }
 
 #[test]

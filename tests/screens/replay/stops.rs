@@ -2,7 +2,7 @@
 
 use quorate::{
     logic::record::{Event, Record},
-    runtime::history::{chapters::spans, excerpt::Moments, run_log_reader::chapters},
+    runtime::history::{chapters::whole_spans, excerpt::Moments, run_log_reader::chapters},
     ui::export::frames::{RenderOptions, render_still},
 };
 use ratatui::buffer::Cell;
@@ -18,8 +18,11 @@ fn stop_ms(records: &[Record], key: &str) -> u64 {
     let chapters = chapters(records);
     // The demo has these first in a shell, and then on the progress page.
     let index = usize::from(["certificates", "install"].contains(&key));
-    let (_, span) =
-        spans(&chapters).filter(|(chapter, _)| chapter.key == key).nth(index).expect(key);
+    let (_, span) = whole_spans(&chapters)
+        .into_iter()
+        .filter(|(chapter, _)| chapter.key == key)
+        .nth(index)
+        .expect(key);
     span.end - 1
 }
 

@@ -8,7 +8,7 @@ use std::{io, ops::Range};
 use serde::{Deserialize, de::IgnoredAny};
 
 use super::{
-    Gap, read,
+    read,
     source::{Lines, Source},
 };
 use crate::{
@@ -16,11 +16,14 @@ use crate::{
         record::{Event, FORMAT, Record, RunOutcome},
         run_view::{RunView, activity::logged_lines},
     },
-    runtime::history::{chapters::ChapterBuilder, migrate::run_log::Migration},
+    runtime::history::{
+        chapters::{Chapter, ChapterBuilder},
+        gaps::GapFinder,
+        migrate::run_log::Migration,
+    },
 };
 
 const EVENTS_PER_SNAPSHOT: usize = 2_500;
-const MIN_GAP_MS: u64 = 1000;
 const MAX_LINES_BEFORE_START: u64 = 1000;
 const CHUNK_BYTES: usize = 1 << 20;
 
@@ -55,8 +58,9 @@ pub(super) struct Scan {
     /// The number of output events in earlier runs, per node.
     earlier_outputs: Vec<usize>,
     pub(super) snapshots: Vec<Snapshot>,
-    pub(super) chapters: ChapterBuilder,
-    pub(super) gaps: Vec<Gap>,
+    chapter_builder: ChapterBuilder,
+    pub(super) chapters: Vec<Chapter>,
+    pub(super) gaps: GapFinder,
     /// The number of unreadable lines, and the line number of the first.
     pub(super) bad_lines: Option<(u64, u64)>,
     /// The number of events that this version does not know.
@@ -84,8 +88,9 @@ impl Scan {
             output_offsets: Vec::new(),
             earlier_outputs: Vec::new(),
             snapshots: Vec::new(),
-            chapters: ChapterBuilder::default(),
-            gaps: Vec::new(),
+            chapter_builder: ChapterBuilder::default(),
+            chapters: Vec::new(),
+            gaps: GapFinder::default(),
             bad_lines: None,
             unknown_events: 0,
             newer_format: None,
@@ -98,6 +103,14 @@ impl Scan {
 
     /// Indexes up to `max_events` more events, and returns whether there were any.
     pub(super) fn advance(&mut self, max_events: usize) -> io::Result<bool> {
+        let has_grown = self.read_lines(max_events)?;
+        if has_grown {
+            self.chapters = self.chapter_builder.all();
+        }
+        Ok(has_grown)
+    }
+
+    fn read_lines(&mut self, max_events: usize) -> io::Result<bool> {
         let before = self.events;
         self.at_end = false;
         while self.second_run_line.is_none() && !self.is_not_a_run_log() {
@@ -148,6 +161,7 @@ impl Scan {
             ParsedLine::Invalid => return self.count_bad_line(),
             ParsedLine::Output { ms, node, line_count } => {
                 self.advance_clock(ms);
+                self.gaps.apply_output(self.ms);
                 self.state.count_output(node, line_count);
                 if let Some(output_offsets) = self.output_offsets.get_mut(node) {
                     output_offsets.push(offset);
@@ -186,7 +200,8 @@ impl Scan {
     fn apply(&mut self, offset: u64, mut record: Record) {
         self.advance_clock(record.ms);
         self.unknown_events += u64::from(record.event == Event::Unknown);
-        self.chapters.apply(self.ms, &record);
+        self.chapter_builder.apply(self.ms, &record);
+        self.gaps.apply(self.ms, &record.event);
         record.ms = self.ms;
         self.state.apply(&record);
 
@@ -214,11 +229,8 @@ impl Scan {
         });
     }
 
-    /// Counts an event. Records gaps, and keeps time monotonic even if the log's timestamps are not.
+    /// Counts an event, and keeps time monotonic even if the log's timestamps are not.
     fn advance_clock(&mut self, ms: u64) {
-        if self.events > 0 && ms > self.ms + MIN_GAP_MS {
-            self.gaps.push(Gap { ms: self.ms, duration_ms: ms - self.ms });
-        }
         self.ms = self.ms.max(ms);
         self.events += 1;
     }

@@ -82,7 +82,17 @@ fn chapters_are_steps_findings_marks_and_the_end() {
     };
     assert_eq!(
         chapter_keys(HEALTHY),
-        ["preflight", "ready", "certificates", "install", "configure", "start", "verify", "end"]
+        [
+            "preflight",
+            "ready",
+            "certificates",
+            "install",
+            "configure",
+            "start",
+            "start-quorum",
+            "verify",
+            "end"
+        ]
     );
     let mut marked: Vec<_> = open_log(HEALTHY.as_bytes()).unwrap().events(0).flatten().collect();
     let text = "Look at this".to_owned();
