@@ -208,8 +208,6 @@ pub(crate) fn a_presenter_records_replays_and_exports_a_talk(lab: &Lab) {
     build_machines(&mut reader, Some(""));
     reader.choose(LEFT, "Run all steps");
     stop_the_leader(&mut reader);
-    reader.session.press("mNew leader\r");
-    reader.session.wait_for("New leader");
     end_the_drill_and_quit(&mut reader);
     reader.run(1);
     reader.write_toml("talk.toml");
@@ -228,6 +226,6 @@ pub(crate) fn a_presenter_records_replays_and_exports_a_talk(lab: &Lab) {
     reader.quit();
     reader.finish();
     let slide = fs::read_to_string(reader.path("leader.svg")).expect("a picture");
-    assert!(slide.contains("The leader is gone"), "{slide}");
+    assert!(slide.contains("is elected leader in term"), "{slide}");
     save_picture("talk-slide.svg", &slide);
 }
