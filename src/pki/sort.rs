@@ -135,10 +135,12 @@ impl Sorted {
         }
     }
 
-    /// Whether the files include the key of a root CA.
+    /// Whether the files include a root CA with its key, named as quorate names those that it creates.
     #[must_use]
-    pub fn has_root_key(&self) -> bool {
-        self.roots.iter().any(|root| self.key_of(root).is_some())
+    pub fn has_own_root(&self) -> bool {
+        let has_own_name =
+            |root| describe::common_name(root).is_some_and(|name| name.ends_with(" CA"));
+        self.roots.iter().any(|root| has_own_name(root) && self.key_of(root).is_some())
     }
 
     fn key_of(&self, leaf: &X509) -> Option<&PKey<Private>> {

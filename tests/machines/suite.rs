@@ -292,6 +292,7 @@ fn tui() -> Vec<Test> {
     tests! { tui:
         walkthroughs::a_student_does_the_first_lab => image(),
         walkthroughs::a_beginner_who_reads_every_result_loses_the_quorum => image(),
+        walkthroughs::a_slow_reader_does_the_first_lab_on_a_universitys_machines => bare(5),
         walkthroughs::a_teacher_changes_tests_and_marks_a_course => image(),
         walkthroughs::an_operator_goes_from_three_servers_to_an_application => bare(3),
         walkthroughs::a_presenter_records_replays_and_exports_a_talk => image(),

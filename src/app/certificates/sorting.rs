@@ -35,7 +35,8 @@ pub struct FolderContents {
     pub csr_keys: Vec<PathBuf>,
     /// Files that are unusable or need attention, each with the reason as a clause.
     pub problems: Vec<(String, String)>,
-    pub has_ca_key: bool,
+    /// The folder has a CA like those that quorate creates, with its key.
+    pub has_own_ca: bool,
     /// The files' current paths, if the cluster can use them as they are.
     pub in_place: Option<TlsPaths>,
     /// The files' paths relative to the cluster file, once they are saved next to it.
@@ -63,16 +64,16 @@ impl FolderContents {
             columns: sorted.judge_certificates_with(assignment, inspect),
             csr_keys: Vec::new(),
             problems: sorted.troubles.clone(),
-            has_ca_key: sorted.has_root_key(),
+            has_own_ca: sorted.has_own_root(),
             in_place: sorted.in_place(assignment, folder).filter(is_renewable),
             saved_paths: assignment.paths(),
         }
     }
 
     /// Whether these are the three files of the lab's handout. quorate gives its own files the same
-    /// names, but a student does not get the CA's key.
+    /// names, and an operator who has those must not lose the safe defaults.
     pub fn is_from_lab(&self) -> bool {
-        !self.has_ca_key
+        !self.has_own_ca
             && self.in_place.as_ref().is_some_and(|paths| {
                 paths.ca.ends_with("ca.pem")
                     && paths.cert.ends_with("kubernetes.pem")

@@ -8,6 +8,7 @@ use std::{
 
 use quorate::logic::training::drill::RESTART_AFTER_SECS;
 
+use super::lab_student::{SIZE, report};
 use super::{
     by_hand::{
         F2, STEP_TIMEOUT_FACTOR, copy_certificates_with_f3, hand_over, predict_in_menu, run_step,
@@ -15,6 +16,8 @@ use super::{
     },
     checklist::{is_at_prompt, type_next_command},
 };
+use crate::shared::session::Session;
+use crate::support::university::{PASSWORD, University};
 use crate::support::{
     image::{self, Content},
     lab::{Lab, NODES},
@@ -56,44 +59,69 @@ fn start_three_members(reader: &mut Reader) {
     }
 }
 
-fn stop_the_leader(reader: &mut Reader) {
-    reader.session.wait_for(IS_UP);
-    reader.choose(RIGHT, "Drill");
-    reader.session.answer("The leader stops.", "2");
-    reader.session.answer("▸ Stop ", "\r");
-    reader.session.wait_for("at once? ✓ No, as you predicted.");
+fn stop_the_leader(session: &mut Session) {
+    session.wait_for(IS_UP);
+    session.pick(RIGHT, "Drill");
+    session.answer("The leader stops.", "2");
+    session.wait_for("▸ no");
+    session.pick(RIGHT, "Stop ");
+    session.wait_for("at once? ✓ No, as you predicted.");
 }
 
-/// The student reads for `pause` before each choice.
-fn lose_the_quorum(reader: &mut Reader, pause: Duration) {
-    let read = |reader: &mut Reader, down: usize| {
-        let began = Instant::now();
-        let stopped = format!("{down} stopped by you");
-        reader.session.wait_for(&stopped);
-        reader.session.wait_until("the end of the pause", 12, |screen| {
-            assert!(screen.contains(&stopped), "{screen}");
-            began.elapsed() >= pause
-        });
-    };
-    read(reader, 1);
-    reader.choose(RIGHT, "Stop a second member");
-    read(reader, 2);
-    reader.choose(RIGHT, "Stop a third member");
+/// Waits for `pause`, during which the page has to keep showing `text`.
+fn read_slowly(session: &mut Session, text: &str, pause: Duration) {
+    let began = Instant::now();
+    session.wait_for(text);
+    session.wait_until("the end of the pause", 12, |screen| {
+        assert!(screen.contains(text), "{screen}");
+        began.elapsed() >= pause
+    });
+}
 
-    reader.session.wait_for("To confirm, type ");
-    let screen = reader.session.text();
+/// The student reads for `pause` before each choice. A university's machines need a confirmation.
+fn lose_the_quorum(session: &mut Session, pause: Duration, confirmation: Option<&str>) {
+    read_slowly(session, "1 stopped by you", pause);
+    session.wait_for("Stop a second member");
+    session.pick(RIGHT, "Stop a second member");
+    read_slowly(session, "2 stopped by you", pause);
+    session.wait_for("Stop a third member");
+    session.pick(RIGHT, "Stop a third member");
+    if let Some(cluster) = confirmation {
+        session.answer("Are these machines disposable?", &format!("{cluster}\r"));
+    }
+
+    session.wait_for("lose the quorum?");
+    session.wait_for("To confirm, type ");
+    let screen = session.text();
     let name = NODES.iter().find(|node| screen.contains(&format!("To confirm, type {node}")));
-    reader.session.press(&format!("{}\r", name.expect("a name")));
-    reader.session.wait_for("no majority");
-    read(reader, 3);
+    session.press(&format!("{}\r", name.expect("a name")));
+    session.wait_for("no majority");
+    read_slowly(session, "3 stopped by you", pause);
+    end_the_drill(session);
 }
 
-fn end_the_drill_and_quit(reader: &mut Reader) {
-    reader.session.press(ESC);
-    reader.session.wait_for("None was lost");
-    reader.choose(RIGHT, "Back to the cluster");
-    reader.session.wait_for(IS_UP);
-    reader.quit();
+fn end_the_drill(session: &mut Session) {
+    session.press(ESC);
+    session.wait_for("None was lost");
+    session.wait_for("▸ Back to the cluster");
+}
+
+fn split_the_network(session: &mut Session, pause: Duration) {
+    session.wait_for("Split the network");
+    session.pick(RIGHT, "Split the network");
+    session.answer("Can the old leader still write?", "2");
+    session.wait_for("▸ no");
+    session.pick(RIGHT, "Split the network");
+    session.wait_for("still write? ✓ No, as you predicted.");
+    read_slowly(session, "only one side can write", pause);
+}
+
+fn heal_the_network(session: &mut Session) {
+    session.pick(RIGHT, "Heal the network");
+    session.wait_for("no acknowledged write was lost");
+    session.pick(RIGHT, "End the drill");
+    session.answer("▸ Back to the cluster", "\r");
+    session.wait_for(IS_UP);
 }
 
 /// Whether one frame so far has had all of `texts`.
@@ -147,10 +175,13 @@ fn do_the_first_lab(lab: &Lab, pause: Duration) {
     hand_over(&mut reader.session, "Do the rest");
     reader.session.wait_for(IS_UP);
     reader.draw("lab-cluster.svg", "Details");
-    stop_the_leader(&mut reader);
+    stop_the_leader(&mut reader.session);
     reader.draw("lab-drill.svg", "as you predicted");
-    lose_the_quorum(&mut reader, pause);
-    end_the_drill_and_quit(&mut reader);
+    lose_the_quorum(&mut reader.session, pause, None);
+    split_the_network(&mut reader.session, pause);
+    reader.draw("lab-split.svg", "read         ✗ times out");
+    heal_the_network(&mut reader.session);
+    reader.quit();
 
     // A student who returns to the first step keeps the lab as it is.
     reader.commands.push_front("scripts/try".to_owned());
@@ -160,6 +191,38 @@ fn do_the_first_lab(lab: &Lab, pause: Duration) {
     reader.finish();
     let report = fs::read_to_string(reader.path("report.md")).expect("a report");
     assert!(report.contains("| student | Ada Lovelace |") && !lab.dir().exists(), "{report}");
+}
+
+/// The student has a password and sudo, and is asked only once whether the machines are disposable.
+pub(crate) fn a_slow_reader_does_the_first_lab_on_a_universitys_machines(lab: &Lab) {
+    let pause = Duration::from_secs(RESTART_AFTER_SECS + 10);
+    let university = University::prepare(lab);
+    let mut session = Session::begin_lab(&university);
+    session.open_shell();
+    session.timeout *= 9;
+    session.hand_over("Do the rest");
+    stop_the_leader(&mut session);
+    lose_the_quorum(&mut session, pause, Some("icc-etcd"));
+    split_the_network(&mut session, pause);
+    heal_the_network(&mut session);
+    session.press("q");
+    assert_eq!(session.wait_for_exit().0, 0);
+    assert!(report(&university).contains("write is gone"));
+
+    // On another day, the split begins without that question.
+    let mut session = university.start(&["up", "icc-etcd"], SIZE);
+    session.timeout *= 9;
+    session.answer("assword", &format!("{PASSWORD}\r"));
+    session.wait_until("the cluster", 1, |screen| {
+        screen.contains("Enter verify") || screen.contains(IS_UP)
+    });
+    if !session.text().contains(IS_UP) {
+        session.press("\r");
+    }
+    session.wait_for(IS_UP);
+    session.pick(RIGHT, "Drill");
+    split_the_network(&mut session, Duration::ZERO);
+    heal_the_network(&mut session);
 }
 
 pub(crate) fn a_teacher_changes_tests_and_marks_a_course(lab: &Lab) {
@@ -223,8 +286,11 @@ pub(crate) fn a_presenter_records_replays_and_exports_a_talk(lab: &Lab) {
     let mut reader = Reader::open(lab, "docs/lab/talk.md");
     build_machines(&mut reader, Some(""));
     reader.choose(LEFT, "Run all steps");
-    stop_the_leader(&mut reader);
-    end_the_drill_and_quit(&mut reader);
+    stop_the_leader(&mut reader.session);
+    end_the_drill(&mut reader.session);
+    reader.choose(RIGHT, "Back to the cluster");
+    reader.session.wait_for(IS_UP);
+    reader.quit();
     reader.run(1);
     reader.write_toml("talk.toml");
     reader.start();

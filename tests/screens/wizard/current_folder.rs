@@ -37,11 +37,16 @@ fn looking() -> (Model, FolderRequest) {
 
 /// The lab's three files, for the first `addresses`, and then the CA's key.
 fn files(request: &FolderRequest, addresses: usize) -> [File; 4] {
-    files_with_names(request, addresses, Vec::new())
+    files_with_names(request, addresses, "Kubernetes", Vec::new())
 }
 
-fn files_with_names(request: &FolderRequest, addresses: usize, dns: Vec<String>) -> [File; 4] {
-    let ca = Authority::new("Kubernetes", NOW, 1825).expect("a CA");
+fn files_with_names(
+    request: &FolderRequest,
+    addresses: usize,
+    ca: &str,
+    dns: Vec<String>,
+) -> [File; 4] {
+    let ca = Authority::new(ca, NOW, 1825).expect("a CA");
     let ips = request.needs.iter().take(addresses).map(|(need, _)| need.address).collect();
     let subject = Subject { common_name: "kubernetes".to_owned(), dns, ips };
     let pair = ca.issue(&subject, NOW, 365).expect("a pair");
@@ -129,7 +134,7 @@ fn a_faulty_certificate_shows_its_cause_at_once_and_its_replacement_selects_the_
 #[test]
 fn a_certificate_with_a_members_name_but_not_its_address_names_the_address() {
     let (mut model, request) = looking();
-    let files = files_with_names(&request, 2, vec!["icc-etcd-3".to_owned()]);
+    let files = files_with_names(&request, 2, "Kubernetes", vec!["icc-etcd-3".to_owned()]);
     deliver_files(&mut model, request, &files[..3]);
     assert_shows(&model, "IP:192.0.2.3");
 }
@@ -143,23 +148,28 @@ fn a_certificate_whose_key_may_be_elsewhere_is_not_called_faulty() {
 }
 
 /// Names a folder, which has the files that `edit` leaves, and continues to the etcd page.
-fn use_folder(model: &mut Model, path: &str, edit: fn(&mut Vec<File>)) {
+fn use_folder(model: &mut Model, path: &str, edit: Edit) {
     let request = match update(model, Msg::Paste(path.to_owned())).pop() {
         Some(Effect::Job(Job::Wizard(WizardJob::ReadFolder(request)))) => Some(request),
         _ => None,
     };
     let request = request.expect("the folder is read");
     let mut files = Vec::from(files(&request, 3));
-    edit(&mut files);
+    edit(&request, &mut files);
     let result = Ok(Box::new(read(&request, &files)));
     update(model, Msg::Done(WizardResult::FolderRead { request, result }.into()));
     press(model, "\n");
     assert_eq!(model.page, PageId::ETCD);
 }
 
-const LAB: fn(&mut Vec<File>) = |files| files.truncate(3);
-const WITH_CA_KEY: fn(&mut Vec<File>) = |_| ();
-const OTHER_NAMES: fn(&mut Vec<File>) = |files| {
+type Edit = fn(&FolderRequest, &mut Vec<File>);
+
+const LAB: Edit = |_, files| files.truncate(3);
+/// A student who has made the files in the previous lab has the CA's key too.
+const WITH_CA_KEY: Edit = |_, _| ();
+const FROM_QUORATE: Edit =
+    |request, files| *files = files_with_names(request, 3, "prod CA", Vec::new()).into();
+const OTHER_NAMES: Edit = |_, files| {
     files.truncate(3);
     "etcd.crt".clone_into(&mut files[1].name);
 };
@@ -167,7 +177,9 @@ const OTHER_NAMES: fn(&mut Vec<File>) = |files| {
 #[test]
 fn only_the_labs_three_files_select_the_lab_from_any_folder() {
     for addresses in [0, 2, 3] {
-        for (edit, is_lab) in [(LAB, true), (WITH_CA_KEY, false), (OTHER_NAMES, false)] {
+        for (edit, is_lab) in
+            [(LAB, true), (WITH_CA_KEY, true), (FROM_QUORATE, false), (OTHER_NAMES, false)]
+        {
             let (mut model, request) = looking();
             deliver(&mut model, request, addresses);
             use_folder(&mut model, "~/Downloads", edit);

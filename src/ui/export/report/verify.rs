@@ -129,13 +129,14 @@ impl fmt::Display for Verdict {
     }
 }
 
-/// The cluster ID and the start of the demos of versions 0.3 to 0.7, as their reports have them.
-const EARLIER_DEMOS: [(&str, &str); 5] = [
+/// The cluster ID and the start of the demos of versions 0.3 to 0.9, as their reports have them.
+const EARLIER_DEMOS: [(&str, &str); 6] = [
     ("53630f9de2b585c", "2026-12-26 08:38:17 UTC"),
     ("eedcaee6fbcc975c", "2026-12-28 09:27:08 UTC"),
     ("aa30ade8c62b4f12", "2026-12-30 08:59:11 UTC"),
     ("aa30ade8c62b4f12", "2026-12-31 22:56:30 UTC"),
     ("3b0f667b83a8d307", "2027-01-01 22:58:39 UTC"),
+    ("3b0f667b83a8d307", "2027-01-03 05:57:52 UTC"),
 ];
 
 /// Recomputes the report's IDs, token and checksums. `demo` is the start of the recorded run.

@@ -420,18 +420,22 @@ fn draw_bars(
     }
 }
 
+fn writes(count: u64) -> String {
+    format!("{count} {}", if count == 1 { "write" } else { "writes" })
+}
+
 /// A one-line summary of the drill's result.
 fn describe_result(drill: &DrillState, no_quorum: bool) -> Option<String> {
     if let Some(trouble) = &drill.trouble {
         return Some(trouble.clone());
     }
     if no_quorum {
-        let waiting = drill.total.waiting;
+        let waiting = writes(drill.total.waiting);
         let local_reads = match drill.plain {
             None | Some(0) => "No local read has succeeded yet.".to_owned(),
             Some(local_reads) => format!("Local reads still work: {local_reads} so far."),
         };
-        return Some(format!("No quorum: {waiting} writes waiting. {local_reads}"));
+        return Some(format!("No quorum: {waiting} waiting. {local_reads}"));
     }
 
     let lost = match drill.checked {
@@ -440,9 +444,11 @@ fn describe_result(drill: &DrillState, no_quorum: bool) -> Option<String> {
         Some((checked, lost)) => format!("{lost} of {checked} were LOST"),
     };
     match (drill.gap, drill.checked) {
-        (Some((ms, waited, _)), _) => {
-            Some(format!("{} without a leader: {waited} writes had to wait. {lost}.", seconds(ms)))
-        }
+        (Some((ms, waited, _)), _) => Some(format!(
+            "{} without a leader: {} had to wait. {lost}.",
+            seconds(ms),
+            writes(waited)
+        )),
         // The member was back so fast that there is no gap to report.
         (None, Some((checked, _))) => Some(format!("All {checked} writes were checked. {lost}.")),
         (None, None) => None,
