@@ -22,7 +22,7 @@ const EVIDENCE: &[(&str, &[&str])] = &[
 ];
 
 /// Results that appear within a chapter. Like each chapter, they have to stay for [`READING_SAMPLES`].
-const RESULTS: [&str; 2] = ["icc-etcd-1 ✓···", "As you predicted"];
+const RESULTS: [&str; 2] = ["icc-etcd-1 ✓···", "as you predicted"];
 const READING_SAMPLES: usize = 3;
 /// This many equal samples, one per second, span 4 s.
 const STILL_SAMPLES: usize = 5;

@@ -80,7 +80,7 @@ mod tests {
         for (key, expected) in env_file::settings(&cluster, &cluster.members[0]) {
             for actual in [None, Some("existing"), Some("x")] {
                 let setting =
-                    WrongSetting { key: &key, actual, expected: Some(&expected), misspelled: None };
+                    WrongSetting { key, actual, expected: Some(&expected), misspelled: None };
                 assert!(of(&setting).is_some_and(|sentence| sentence.len() <= 70), "{key}");
             }
         }

@@ -102,12 +102,12 @@ pub(crate) fn result_lines(
     let question = &prediction.question.text;
     let mut lines: Vec<_> =
         text::wrap(question, width, "", "").into_iter().map(Line::from).collect();
-    match lines.last_mut().filter(|last| last.width() + 1 + text::width(&verdict) <= width) {
-        Some(last) => last.extend([" ".into(), Span::styled(verdict, symbol.style)]),
-        None => {
-            let rows = text::wrap(&verdict, width, "", "  ").into_iter();
-            lines.extend(rows.map(|row| Span::styled(row, symbol.style).into()));
-        }
+    let has_room = |last: &&mut Line<'_>| last.width() + 1 + text::width(&verdict) <= width;
+    if let Some(last) = lines.last_mut().filter(has_room) {
+        last.extend([" ".into(), Span::styled(verdict, symbol.style)]);
+    } else {
+        let rows = text::wrap(&verdict, width, "", "  ").into_iter();
+        lines.extend(rows.map(|row| Span::styled(row, symbol.style).into()));
     }
 
     // The pages of the cluster and the drill are the evidence, and need their rows.

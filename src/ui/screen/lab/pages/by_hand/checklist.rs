@@ -100,6 +100,7 @@ pub(super) fn next_task(
             let heading = Line::from(vec![theme.error(), key, theme.muted(place)]);
             return std::iter::once(heading)
                 .chain(wrong_setting::lines(first, theme, width))
+                .chain(wrong_setting::consequence(first, width))
                 .collect();
         }
     }
@@ -292,6 +293,10 @@ fn explain(
         let label = if first.misspelled.is_some() { "A setting is misspelled." } else { first.key };
         lines.extend(wrap(label).map(|row| Line::from(theme.muted(row))));
         lines.extend(wrong_setting::lines(first, theme, width));
+        // The explanation of a failed command needs the row, or the shell would lose its half.
+        if page.shell_diagnosis(cx).is_none() {
+            lines.extend(wrong_setting::consequence(first, width));
+        }
 
         let mut diagnoses = page.node.iter().flat_map(|node| cx.run.mistakes(node));
         if let Some(found) = diagnoses.find(|d| d.value(placeholder::key) == Some(first.key)) {

@@ -45,9 +45,11 @@ impl ByHand {
             .step()
             .filter(|step| !self.read.lessons.contains(step) && !self.is_correcting(cx))?;
         let is_known = lab.earlier.finished.iter().any(|(_, done)| *done == step);
-        // At Start, the count of the members and their picture need the rows.
-        let has_room = self.unread_result(cx).is_none()
-            || (step != Step::Start && !self.lesson_covers_shell(cx, lab));
+        // From the first start on, the count of the members teaches that step.
+        if step == Step::Start && cx.run.started_members() > 0 {
+            return None;
+        }
+        let has_room = self.unread_result(cx).is_none() || !self.lesson_covers_shell(cx, lab);
         (has_room && !is_known && !self.is_replay() && !predictions::awaits_answer(cx, lab, step))
             .then_some(step)
     }

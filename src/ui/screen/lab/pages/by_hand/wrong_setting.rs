@@ -36,10 +36,12 @@ pub(super) fn lines(setting: &WrongSetting<'_>, theme: &Theme, width: usize) -> 
 
     let mut lines = labeled_rows("is", &is, theme, width);
     lines.extend(labeled_rows("should be", &should_be, theme, width));
-    let consequence = consequence::of(setting).into_iter();
-    let rows = consequence.flat_map(|sentence| text::wrap(sentence, width, INDENT, INDENT));
-    lines.extend(rows.map(Line::from));
     lines
+}
+
+pub(super) fn consequence(setting: &WrongSetting<'_>, width: usize) -> Vec<Line<'static>> {
+    let sentence = consequence::of(setting).into_iter();
+    sentence.flat_map(|text| text::wrap(text, width, INDENT, INDENT)).map(Line::from).collect()
 }
 
 /// `value`, with the part that differs from `other` in `style`; or `placeholder` if there is none.
