@@ -17,7 +17,7 @@ fn quorate(arguments: &[&str]) -> Session {
 fn the_demo_needs_nothing_and_goes_where_the_presenter_wants() {
     let mut session = quorate(&["demo"]);
     session.wait_for("REPLAY of");
-    session.wait_for("╭ Start");
+    session.wait_for("only one side can write");
     // Playing on from the poster goes back to the run's beginning.
     session.wait_for("Which machines will run etcd?");
     session.press(" ");

@@ -4,7 +4,7 @@ use quorate::runtime::history::narration::Narration;
 
 /// Each chapter's title, and texts of which each of its frames has at least one.
 const EVIDENCE: &[(&str, &[&str])] = &[
-    ("quorate", &["╭ Start"]),
+    ("quorate", &["only one side can write"]),
     ("Which machines?", &["✓ Debian 12"]),
     ("What is it for?", &["Used for"]),
     ("The plan", &["in six steps"]),
@@ -12,9 +12,11 @@ const EVIDENCE: &[(&str, &[&str])] = &[
     ("Install", &["Installing etcd.", "etcd is installed."]),
     ("Start", &["▸ Start", "✓ Start"]),
     ("The member table", &["PEER ADDRS"]),
+    ("Drill: stop the leader", &["▸ stop", "▸ election", "writes work again"]),
     ("Predict", &["PREDICT"]),
-    ("Drill: stop the leader", &["▸ stop", "▸ election", "writes work again", "▸ yes"]),
-    ("Drill: the result", &["None was lost"]),
+    ("Drill: split the network", &["Two of five: no quorum"]),
+    ("No majority, no write", &["it was never acknowledged"]),
+    ("The network heals", &["The two sides meet again", "no acknowledged write was lost"]),
     ("A member loses its data", &["is down"]),
     ("The repair's plan", &["its data is gone"]),
     ("The repair", &["Add icc-etcd-"]),
@@ -22,7 +24,7 @@ const EVIDENCE: &[(&str, &[&str])] = &[
 ];
 
 /// Results that appear within a chapter. Like each chapter, they have to stay for [`READING_SAMPLES`].
-const RESULTS: [&str; 2] = ["icc-etcd-1 ✓···", "as you predicted"];
+const RESULTS: [&str; 3] = ["icc-etcd-1 ✓···", "as you predicted", "is gone: no majority"];
 const READING_SAMPLES: usize = 3;
 /// This many equal samples, one per second, span 4 s.
 const STILL_SAMPLES: usize = 5;
@@ -36,8 +38,8 @@ pub(crate) fn narration() -> Narration {
 pub(crate) fn assert_presentable(frames: &[Vec<String>]) {
     assert!((55..=75).contains(&frames.len()), "the demo takes {} s", frames.len());
     let poster = frames[0].join("\n");
-    assert!(!poster.contains(".sh") && poster.matches("… starting").count() == 5, "{poster}");
-    assert!(!poster.contains("symlink") && poster.contains("3 of 5 up"), "{poster}");
+    assert!(poster.matches("✗ times out").count() == 2 && poster.contains("is stale"), "{poster}");
+    assert!(poster.contains("✓ count = ") && poster.contains("as you predicted"), "{poster}");
     let (narration, mut titles) = (narration(), Vec::new());
     for (second, rows) in frames.iter().enumerate() {
         let (screen, page, footer) = (rows.join("\n"), rows[..21].join("\n"), rows[21..].concat());

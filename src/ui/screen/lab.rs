@@ -3,6 +3,7 @@
 pub(crate) mod additions;
 pub mod dialogs;
 pub mod disposable;
+pub(crate) mod drill_background;
 pub mod exercise;
 pub mod jobs;
 pub mod menu;

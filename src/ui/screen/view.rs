@@ -28,7 +28,7 @@ use crate::ui::screen::{
         panel,
         text::cells,
     },
-    lab::pages::{by_hand, drill},
+    lab::{drill_background, pages::by_hand},
     model::pages::page,
     replay,
     run::widgets::{diffs, log, member_table, script},
@@ -184,9 +184,7 @@ fn draw_body(
     } else {
         let body = headline::draw(model, theme, parts.body, buf);
         page!(model, draw(theme, &Parts { body, ..*parts }, buf));
-        if model.page.is_drill() {
-            drill::view::draw_background(model, &model.live, theme, body, buf);
-        }
+        drill_background::draw(model, &model.live, theme, body, buf);
     }
 }
 

@@ -214,8 +214,10 @@ pub(crate) fn shown<'a>(
     // A result in a drill is about the members that were down then.
     let down = drill.map_or(0, |drill| drill.stopped().count());
     let result = if next.is_some_and(Prediction::is_pending) { None } else { of_step.next() };
+    // The one about a split gives way to the split's result.
     let is_on_page = |prediction: &&Prediction| {
-        let has_split = drill.is_some_and(|drill| drill.split.is_some());
+        let split = drill.and_then(|drill| drill.split.as_ref());
+        let has_split = split.is_some_and(|split| split.examination.is_none());
         !prediction.question.is_about_split() || (matches!(topic, Topic::Split) && has_split)
     };
     let result = result

@@ -26,7 +26,6 @@ use crate::{
         lab::{
             Effect, LabState,
             disposable::{self, Breakage},
-            pages::split,
         },
         run::polls,
     },
@@ -106,7 +105,7 @@ pub fn choices(cx: &Context) -> Vec<DrillAction> {
 /// The actions before a drill has begun, and after it has ended.
 fn idle_choices(cx: &Context) -> Vec<DrillAction> {
     let stop = polls::leader(cx).map(DrillAction::Stop);
-    let split = split::is_on_offer(cx).then_some(DrillAction::Split);
+    let split = cx.is_lab().then_some(DrillAction::Split);
     let mut choices: Vec<_> = stop.into_iter().chain(split).chain([DrillAction::Leave]).collect();
     if !cx.machines().may_break() || cx.run.drill.is_some() {
         choices.rotate_right(1);

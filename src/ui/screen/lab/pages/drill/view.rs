@@ -22,8 +22,7 @@ use crate::{
         script::Step,
     },
     ui::screen::{
-        cluster::{Live, live::journal, widgets},
-        frame::{Context, PageId},
+        frame::Context,
         kit::{
             Panel, RowWriter, Theme,
             layout::{split_right, split_top},
@@ -31,9 +30,7 @@ use crate::{
             text::{self, cells},
         },
         lab::{
-            LabState,
-            pages::split,
-            predictions,
+            LabState, predictions,
             raft_table::{self, Row},
         },
         run::{
@@ -73,26 +70,9 @@ pub(crate) fn draw(cx: &Context, lab: &LabState, theme: &Theme, area: Rect, buf:
     }
 }
 
-/// Draws etcd's journal, or else the history, in the rows of `area` that a drill's page leaves free.
-pub(crate) fn draw_background(
-    cx: &Context,
-    live: &Live,
-    theme: &Theme,
-    area: Rect,
-    buf: &mut Buffer,
-) {
-    let free = match cx.page {
-        PageId::Split => split::view::free_area(cx, area),
-        _ => Areas::new(cx, area).background,
-    };
-    if area.height < MIN_ROOMY_HEIGHT || free.is_empty() {
-        return;
-    }
-    if journal::has_panel(cx, live) {
-        widgets::journal::draw(cx, live, theme, RowWriter::new(free, buf));
-    } else {
-        history::draw(cx, theme, journal::hint(cx, live), free, buf);
-    }
+/// The rows of `area` that [`draw`] leaves for another panel.
+pub(crate) fn free_area(cx: &Context, area: Rect) -> Rect {
+    if area.height < MIN_ROOMY_HEIGHT { Rect::ZERO } else { Areas::new(cx, area).background }
 }
 
 struct Areas {

@@ -99,8 +99,8 @@ fn draw_side(cx: &Context, sides: &Sides, side: Side, theme: &Theme, area: Rect,
         writer.line("");
     }
 
-    let divider = "┄ a client on this side ";
-    let dashes = "┄".repeat(writer.width().saturating_sub(text::width(divider)));
+    let divider = "╌ a client on this side ";
+    let dashes = "╌".repeat(writer.width().saturating_sub(text::width(divider)));
     writer.line(theme.muted(format!("{divider}{dashes}")));
     write_client(split, side, theme, &mut writer);
 }
