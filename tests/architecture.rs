@@ -546,7 +546,7 @@ fn no_front_end_hides_a_kind_of_finding() {
         ("src/ui/export/report.rs", "Tag::Cost"),
         // Each of these has a row of its own on the page.
         ("src/ui/screen/cluster/live/findings.rs", "Key::OLDER_FOLDER"),
-        ("src/ui/screen/lab/pages/by_hand.rs", "FindingId::StartWaits"),
+        ("src/ui/screen/lab/pages/by_hand/tasks.rs", "FindingId::StartWaits"),
         ("src/ui/screen/run/pages/review/setup.rs", "FindingId::FirewallRules"),
         // This one only chooses which problems get the node's differences.
         ("src/ui/screen/run/problems.rs", "Tag::Local"),

@@ -69,8 +69,7 @@ pub(crate) fn a_start_with_a_wrong_token_is_named_and_undone(lab: &Lab) {
     student.wait_for_prose("That endpoint has no port");
     student.run_command(&format!("{list} localhost:2379"));
     student.correct("only if the certificate lists it");
-    student.wait_for_prose("All done.");
-    student.press(ENTER);
+    continue_after_verify(&mut student);
     student.read_table(lab);
 }
 
