@@ -5,7 +5,8 @@ use std::fs;
 
 use super::{
     by_hand::{
-        F2, STEP_TIMEOUT_FACTOR, answer_if_asked, run_step, select, start_guided, switch_to,
+        F2, STEP_TIMEOUT_FACTOR, answer_if_asked, continue_after_verify, run_step, select,
+        start_guided, switch_to,
     },
     checklist::{ETCDCTL, is_at_prompt, shown_command},
     guided::{LOSE_DATA, backup_path, choose_guided, open, take, verify, wait_for_step},
@@ -212,7 +213,8 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
         ("date | etcdctl put quorate/proof", DONE),
     ];
     attempt(&mut session, &addresses, &attempts);
-    leave(&mut session);
+    wait_for_prompt(&mut session);
+    continue_after_verify(&mut session);
     session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
     session.press("q");
     session.wait_for_exit();
