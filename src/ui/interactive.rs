@@ -295,14 +295,17 @@ fn run_once(
         questions,
         services: Some(Arc::new(services)),
     };
-    let outcome = terminal::run_screen(terminal, model, backend).failed_to("use the terminal")?;
-    if outcome.ended.is_none() {
-        stop_run(terminal, &run, outcome.exit)?;
+    let outcome = terminal::run_screen(terminal, model, backend).failed_to("use the terminal");
+    match &outcome {
+        Ok(outcome) if outcome.ended.is_none() => stop_run(terminal, &run, outcome.exit)?,
+        Ok(_) => {}
+        // The window was closed while a frame was drawn. A drill still has to be undone.
+        Err(_) => run.send(RunCommand::Stop { at_once: true }),
     }
     let finished = run.finish()?;
     terminal.print_on_exit(finished.log_warning);
     *shared_log = finished.log;
-    Ok(outcome)
+    outcome
 }
 
 /// The runs of the lab that a run with this `config` and `log` continues.

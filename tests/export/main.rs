@@ -121,12 +121,11 @@ fn the_default_size_is_that_of_the_recorded_shells() {
             serde_json::from_str(cast.lines().next().expect("a header")).expect("JSON");
         format!("{}x{}", header["width"], header["height"])
     };
-    let shell = r#""is":"shell_screen","#;
     let demo = read(&root().join("assets/demo/run.ndjson"));
     let dir = tempfile::tempdir().expect("a folder");
     let with_window = |window: &str| {
         let log = dir.path().join(window);
-        let text = demo.replacen(shell, &format!(r#"{shell}"window":[{window}],"#), 1);
+        let text = demo.replace(r#""window":[80,24]"#, &format!(r#""window":[{window}]"#));
         std::fs::write(&log, text).expect("written");
         log.display().to_string()
     };

@@ -65,6 +65,7 @@ pub(crate) fn tests() -> Vec<Test> {
         team(),
         upgrade(),
         tui(),
+        tui_drills(),
         setup(),
         health(),
         baseline(),
@@ -309,22 +310,9 @@ fn tui() -> Vec<Test> {
         common_mistakes::a_user_with_sudo_types_each_correction_as_it_is_shown => bare(3),
         dashboard::a_release_builds_dashboard_is_cheap => cluster(5).benchmark(),
         dashboard::the_dashboard_follows_the_journal_and_offers_only_real_repairs => cluster(5).alone(),
-        drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).alone().gate(),
-        drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Trixie).alone(),
-        drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Bullseye).alone(),
-        drill::in_thirty_drills_an_election_is_never_called_a_lost_quorum => cluster(3),
         continuing::a_student_quits_at_every_step_and_the_selected_choices_forfeit_nothing => bare(3),
         visits::a_lab_outlasts_breaks_and_a_repair_and_starts_over_on_bare_machines => bare(3),
         visits::a_lab_on_own_machines_has_predictions_and_the_harmless_exercises => bare(3),
-        drill::killed_in_a_drill_the_timer_brings_the_member_back => cluster(5),
-        split::only_the_larger_side_writes_and_etcdctl_confirms_the_page => cluster(5).alone().gate(),
-        split::the_same_holds_with_pre_votes => cluster(5).etcd(VERSION).alone(),
-        split::the_same_holds_with_three_members => cluster(3).alone(),
-        split::the_same_holds_with_seven_members => cluster(7).alone(),
-        split::killed_in_a_split_the_timers_heal_the_network_and_leave_nothing => cluster(5),
-        split::a_reboot_ends_the_split_on_all_nodes => cluster(3),
-        split::a_node_that_cannot_be_cut_off_calls_the_split_off => cluster(3),
-        drill::a_third_stop_needs_confirmation_and_then_writes_fail => cluster(5).alone(),
         failure::a_missing_proxy_is_copied_from_the_other_nodes => bare(3),
         failure::packages_are_copied_from_another_node_and_the_cluster_is_up => bare(3),
         failure::a_failed_setup_is_undone_and_its_support_bundle_has_no_key => bare(3),
@@ -393,6 +381,25 @@ fn tui() -> Vec<Test> {
         student::the_cluster_answers_predictions_and_the_report_belongs_to_the_name => image(),
         wizard::sixteen_keys_lead_from_installed_packages_to_the_member_table => bare(3).gate(),
         wizard::enter_alone_leads_from_nothing_to_the_member_table => nothing().on(Trixie).gate(),
+    }
+}
+
+fn tui_drills() -> Vec<Test> {
+    tests! { tui:
+        drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).alone().gate(),
+        drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Trixie).alone(),
+        drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Bullseye).alone(),
+        drill::in_thirty_drills_an_election_is_never_called_a_lost_quorum => cluster(3),
+        drill::killed_in_a_drill_the_timer_brings_the_member_back => cluster(5),
+        split::only_the_larger_side_writes_and_etcdctl_confirms_the_page => cluster(5).alone().gate(),
+        split::the_same_holds_with_pre_votes => cluster(5).etcd(VERSION).alone(),
+        split::the_same_holds_with_three_members => cluster(3).alone(),
+        split::the_same_holds_with_seven_members => cluster(7).alone(),
+        split::killed_in_a_split_the_timers_heal_the_network_and_leave_nothing => cluster(5),
+        split::a_closed_window_heals_the_network_without_the_timers => cluster(3),
+        split::a_reboot_ends_the_split_on_all_nodes => cluster(3),
+        split::a_node_that_cannot_be_cut_off_calls_the_split_off => cluster(3),
+        drill::a_third_stop_needs_confirmation_and_then_writes_fail => cluster(5).alone(),
     }
 }
 

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 
 use self::split::{SplitStage, SplitState};
 use crate::{
-    cluster::MemberName,
+    cluster::{MemberId, MemberName},
     logic::record::drill::{DrillEvent, Pulse, split::SplitEvent},
 };
 
@@ -18,8 +18,8 @@ pub struct Seen {
     pub term: u64,
     /// The commit index at the member's last answer. Older logs have none.
     pub committed: Option<u64>,
-    /// Whether the member has named a leader in its last answer.
-    pub has_leader: bool,
+    /// The leader that the member has named in its last answer.
+    pub leader: Option<MemberId>,
     /// When the member was stopped, in milliseconds since the run began, and whether it was the
     /// leader.
     pub stopped: Option<(u64, bool)>,
@@ -101,7 +101,7 @@ impl DrillState {
                 up: true,
                 term: 0,
                 committed: None,
-                has_leader: false,
+                leader: None,
                 stopped: None,
                 starting: false,
                 back: None,
@@ -136,7 +136,7 @@ impl DrillState {
                 // A member that is down keeps its last known term.
                 if *up {
                     member.term = *term;
-                    member.has_leader = leader.is_some();
+                    member.leader = *leader;
                 }
             }),
             DrillEvent::Committed { indexes } => {

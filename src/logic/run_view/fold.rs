@@ -17,7 +17,8 @@ use crate::{
         findings::{Finding, FindingId, Progress, placeholder, resolve},
         record::{
             Event, Intent, Observation, Record, RunOutcome, RunStarted, TaskOutcome,
-            change::VoterStatus, drill::DrillEvent, shell::ShellScreen,
+            change::VoterStatus, drill::DrillEvent, prediction::PredictionEvent,
+            shell::ShellScreen,
         },
         script::{Step, TaskId, task_name},
         steps::OperationKind,
@@ -335,6 +336,10 @@ impl RunView {
             Event::MistakeCaught(mistake) => self.by_hand.add_mistake(mistake),
             Event::Exercise(event) => self.exercise_events.push((ms, event.clone())),
             Event::Drill { what } => self.apply_drill_event(ms, what),
+            // The page of the split has replaced the last drill's result.
+            Event::Prediction(PredictionEvent::Asked(question)) if question.is_about_split() => {
+                self.drill.take_if(|drill| drill.ended);
+            }
             _ => {}
         }
     }

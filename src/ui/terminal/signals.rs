@@ -45,7 +45,8 @@ impl SignalThread {
         let thread = thread::Builder::new().name("signals".to_owned()).spawn(move || {
             for signal in signals.forever() {
                 let Some(msg) = message_for(signal) else { continue };
-                let is_fatal = matches!(msg, Msg::Terminate | Msg::Interrupt);
+                // A closed window also ends the screen, and its signal must not cut short what follows.
+                let is_fatal = matches!(msg, Msg::Terminate | Msg::Interrupt) && signal != SIGHUP;
                 let screen = current.lock().unwrap_or_else(PoisonError::into_inner).clone();
                 let delivered = screen.is_some_and(|screen| screen.send(msg).is_ok());
                 if is_fatal && !delivered {

@@ -6,12 +6,15 @@ use std::{
     time::{Duration, Instant},
 };
 
-use quorate::logic::{
-    record::drill::{
-        DrillEvent,
-        split::{Sides, SplitEvent},
+use quorate::{
+    cluster::MemberName,
+    logic::{
+        record::drill::{
+            DrillEvent,
+            split::{Sides, SplitEvent},
+        },
+        training::drill::RENEWAL_INTERVAL,
     },
-    training::drill::RENEWAL_INTERVAL,
 };
 use rustix::process::Signal;
 use serde_json::Value;
@@ -117,7 +120,7 @@ fn confirm_smaller_side(lab: &Lab, session: &mut Session, sides: &Sides, prefix:
     let screen = session.text();
     let [_, panel] = panels(&screen);
     assert_eq!(figures(&panel, "local read"), [stale], "{screen}");
-    for node in sides.minority.iter().map(|node| node.as_str()) {
+    for node in sides.minority.iter().map(MemberName::as_str) {
         assert_eq!(figures(&panel, node), raft_status(lab, node), "{screen}");
     }
     stale
@@ -128,7 +131,7 @@ fn confirm_larger_side(lab: &Lab, session: &mut Session, sides: &Sides, prefix: 
     let client = sides.majority[0].as_str();
     assert!(etcdctl(lab, client, "put /larger side").is_some());
 
-    let names = || sides.majority.iter().map(|node| node.as_str());
+    let names = || sides.majority.iter().map(MemberName::as_str);
     let ask = || -> Vec<u64> {
         let counts =
             ["l", "l", "s"].map(|kind| count_keys(lab, client, prefix, kind).expect("a read"));
@@ -220,6 +223,17 @@ pub(crate) fn killed_in_a_split_the_timers_heal_the_network_and_leave_nothing(la
     let limit = Duration::from_secs(90).saturating_sub(killed_at.elapsed());
     wait_within(limit, "a whole cluster", || lab.run_on_all(NETWORK) == network && is_whole(lab));
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_prints("practice is up");
+}
+
+pub(crate) fn a_closed_window_heals_the_network_without_the_timers(lab: &Lab) {
+    let network = lab.run_on_all(NETWORK);
+    let (mut session, _) = split(lab);
+    session.close();
+    wait_within(Duration::from_mins(1), "the drill's end", || {
+        drill_events(lab.state()).iter().any(|(_, event)| *event == DrillEvent::Ended)
+    });
+    assert_eq!(lab.run_on_all(NETWORK), network);
+    assert_no_write_lost(&drill_events(lab.state()));
 }
 
 pub(crate) fn a_reboot_ends_the_split_on_all_nodes(lab: &Lab) {

@@ -175,7 +175,7 @@ pub(crate) fn a_lab_on_own_machines_has_predictions_and_the_harmless_exercises(l
     let text = format!("used_for = \"lab\"\n{}", text.replace("\"root\"", "\"stud\""));
     fs::write(file, &text).expect("written");
 
-    // The fourth question is about a stop that costs three members their quorum.
+    // The fourth question is about the split, which needs disposable machines.
     let course = lab.state().join("course").display().to_string();
     lab.quorate(&["course", "new", &course]).assert_exit(0);
     fs::write(format!("{course}/course.toml"), "title = 'Ops'\n[required]\npredictions = 4\n")
@@ -208,7 +208,7 @@ pub(crate) fn a_lab_on_own_machines_has_predictions_and_the_harmless_exercises(l
 
     let mut session = open_known(open(lab, &[]));
     open_page(&mut session);
-    wait(&mut session, "Two of three will be down.");
+    wait(&mut session, "Can the old leader still write?");
     session.press("2");
     wait(&mut session, "✓ Predictions");
     select_entry(&mut session, "add disposable = true");

@@ -8,23 +8,25 @@ use std::{
 
 use quorate::logic::training::drill::RESTART_AFTER_SECS;
 
-use super::lab_student::{SIZE, report};
 use super::{
     by_hand::{
         F2, STEP_TIMEOUT_FACTOR, copy_certificates_with_f3, hand_over, predict_in_menu, run_step,
         start_member, switch_to, wait_for_step,
     },
     checklist::{is_at_prompt, type_next_command},
+    lab_student::{SIZE, report},
 };
-use crate::shared::session::Session;
-use crate::support::university::{PASSWORD, University};
-use crate::support::{
-    image::{self, Content},
-    lab::{Lab, NODES},
-    reader::{Reader, save_picture},
-    releases::{VERSION, releases},
-    screen::{DOWN, ESC, LEFT, RIGHT},
-    wizard::{ETCD_PAGE, HOST_KEYS_PAGE, NODES_PAGE, change_settings},
+use crate::{
+    shared::session::Session,
+    support::{
+        image::{self, Content},
+        lab::{Lab, NODES},
+        reader::{Reader, save_picture},
+        releases::{VERSION, releases},
+        screen::{DOWN, ESC, LEFT, RIGHT},
+        university::{PASSWORD, University},
+        wizard::{ETCD_PAGE, HOST_KEYS_PAGE, NODES_PAGE, change_settings},
+    },
 };
 
 const IS_UP: &str = "Your cluster is up.";

@@ -119,6 +119,24 @@ fn a_split_that_is_healed_before_the_write_ends_grades_nothing() {
     let mut lab = after(|event| matches!(event, SplitEvent::WriteSent { .. }));
     emit(&mut lab, SplitEvent::Healing { by_node: false });
     lab.assert_shows("It counts, but is not graded.");
+    lab.assert_shows("The split ended before the write had its answer.");
+}
+
+#[test]
+fn a_write_that_the_healing_has_overtaken_is_not_told_as_one_of_the_split() {
+    let mut lab = after(|event| *event == SplitEvent::Cutting);
+    emit(&mut lab, SplitEvent::Healing { by_node: false });
+    emit(&mut lab, SplitEvent::WriteSent { to_leader: true });
+    emit(&mut lab, SplitEvent::Examined(Examination { has_old_write: true, written: 9, lost: 0 }));
+    let screen = ui_text(&lab.model);
+    assert!(screen.contains("─ election ─ ✓ heal") && !screen.contains("a write"), "{screen}");
+}
+
+#[test]
+fn a_second_enter_does_not_call_the_split_off() {
+    let mut lab = after(|event| matches!(event, SplitEvent::Preparing(_)));
+    assert_eq!(steps(enter(&mut lab.model)), []);
+    assert_eq!(steps(press(&mut lab.model, KeyCode::Esc)), [DrillStep::End]);
 }
 
 #[test]

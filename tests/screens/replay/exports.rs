@@ -18,8 +18,11 @@ const BY_HAND: &str = include_str!("../../../assets/demo/run.ndjson");
 /// Everything between the title and the last two rows, which have the captions and the key hints.
 const PAGE_ROWS: std::ops::Range<u16> = 1..22;
 /// The keys that a page itself names, and what an export has in their cells.
-const KEY_HINTS: [(&str, &str); 2] =
-    [("d shows the whole plan: its number, the files, and the IDs.", " "), (" w: more ", "─")];
+const KEY_HINTS: [(&str, &str); 3] = [
+    ("d shows the whole plan: its number, the files, and the IDs.", " "),
+    (" w: more ", "─"),
+    ("; r checks", " "),
+];
 
 fn page(frame: &Buffer) -> Vec<String> {
     let row = |y| (0..frame.area.width).map(|x| frame[(x, y)].symbol()).collect();

@@ -157,14 +157,15 @@ impl SplitState {
             {
                 return;
             }
+            // The healing has overtaken this write, so it shows nothing about the split.
+            SplitEvent::WriteSent { .. } if self.stage != SplitStage::Cut => return,
             SplitEvent::WriteSent { to_leader } => {
                 self.old_write = Some(OldWrite { reached_leader: to_leader, reply: None });
                 Happening::WriteSent { to_leader }
             }
             SplitEvent::WriteEnded { reply } => {
-                if let Some(write) = &mut self.old_write {
-                    write.reply = Some(reply);
-                }
+                let Some(write) = &mut self.old_write else { return };
+                write.reply = Some(reply);
                 Happening::WriteEnded(reply)
             }
             SplitEvent::Healing { by_node } => {

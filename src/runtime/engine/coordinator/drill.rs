@@ -121,13 +121,19 @@ impl Coordinator {
             })?;
         }
 
-        let is_warmed_up = self.drill.as_ref().is_some_and(|drill| drill.pulses >= WARMUP_PULSES);
-        if is_warmed_up {
+        if self.is_warmed_up() {
             self.send_stop(node);
         } else if let Some(drill) = &mut self.drill {
             drill.pending_stop = Some(node.clone());
         }
         Ok(())
+    }
+
+    /// Whether the clients write, and the monitor knows the leader. If it found the old leader only
+    /// after the stop, that would look like an election.
+    fn is_warmed_up(&self) -> bool {
+        self.drill.as_ref().is_some_and(|drill| drill.pulses >= WARMUP_PULSES)
+            && self.state.drill.as_ref().is_some_and(|seen| seen.leads.is_some())
     }
 
     fn check_may_drill(&self) -> Result<(), String> {
@@ -375,11 +381,12 @@ impl Coordinator {
 
     /// Handles an event from the drill's clients.
     pub(super) fn handle_drill_event(&mut self, event: &DrillEvent) {
+        let is_warmed_up = self.is_warmed_up();
         let Some(drill) = &mut self.drill else { return };
         match event {
             DrillEvent::Pulse(pulse) => {
                 drill.pulses += u64::from(pulse.written > 0 || drill.pulses > 0);
-                if drill.pulses >= WARMUP_PULSES
+                if is_warmed_up
                     && drill.end_deadline.is_none()
                     && let Some(node) = drill.pending_stop.take()
                 {
@@ -502,6 +509,64 @@ mod tests {
         (coordinator, emitted, reported)
     }
 
+    fn warm_up(coordinator: &mut Coordinator) {
+        coordinator.drill.iter_mut().for_each(|drill| drill.pulses = WARMUP_PULSES);
+        let node = "icc-etcd-1".parse().unwrap();
+        coordinator.emit_drill_event(DrillEvent::Leads { node, term: 2, followers: Vec::new() });
+    }
+
+    #[test]
+    fn the_first_stop_waits_until_the_leader_is_known() {
+        let (mut coordinator, emitted, _reported) = with_running_cluster();
+        let pulse = DrillEvent::Pulse(Pulse { written: 1, ..Pulse::default() });
+        let has_stopped_leader = || {
+            let mut events = emitted.try_iter().map(|record| record.event);
+            events.find_map(|event| match event {
+                Event::Drill { what: DrillEvent::Stopping { led, .. } } => Some(led),
+                _ => None,
+            })
+        };
+
+        coordinator.drill(DrillStep::Stop { node: "icc-etcd-1".parse().unwrap(), typed: None });
+        (0..2 * WARMUP_PULSES).for_each(|_| coordinator.handle_drill_event(&pulse));
+        assert_eq!(has_stopped_leader(), None);
+        warm_up(&mut coordinator);
+        coordinator.handle_drill_event(&pulse);
+        assert_eq!(has_stopped_leader(), Some(true));
+        coordinator.finish_drill();
+    }
+
+    #[test]
+    fn a_split_logs_in_again_before_its_cut_and_ends_if_it_is_called_off() {
+        let (mut coordinator, emitted, _reported) = with_running_cluster();
+        coordinator.config.policy = Policy::new(MachineKind::Practice);
+        let nodes: Vec<_> =
+            coordinator.config.cluster.members.iter().map(|m| m.name.clone()).collect();
+        let finish_jobs = |coordinator: &mut Coordinator| {
+            for node in &nodes {
+                coordinator.handle_drill_result(node, &JobResult::Applied(TaskOutcome::Changed));
+            }
+        };
+
+        coordinator.drill(DrillStep::Split(nodes[0].clone()));
+        let lost = JobResult::Disconnected { reason: "reset".to_owned(), will_retry: true };
+        coordinator.handle_drill_result(&nodes[0], &lost);
+        finish_jobs(&mut coordinator);
+        assert!(coordinator.drill.is_some());
+
+        coordinator.drill(DrillStep::Heal);
+        finish_jobs(&mut coordinator);
+        assert!(coordinator.drill.is_none());
+        let is_wrong = |record: Record| {
+            use DrillEvent::{Failed, Split};
+            matches!(
+                record.event,
+                Event::Drill { what: Failed { .. } | Split(SplitEvent::Cutting) }
+            )
+        };
+        assert!(!emitted.try_iter().any(is_wrong));
+    }
+
     #[test]
     fn members_that_are_still_stopping_are_restarted_too() {
         let (mut coordinator, emitted, _reported) = with_running_cluster();
@@ -510,7 +575,7 @@ mod tests {
 
         for node in &nodes {
             coordinator.drill(DrillStep::Stop { node: node.clone(), typed: None });
-            coordinator.drill.as_mut().unwrap().pulses = WARMUP_PULSES;
+            warm_up(&mut coordinator);
         }
         coordinator
             .handle_drill_event(&DrillEvent::Pulse(Pulse { written: 1, ..Pulse::default() }));
@@ -557,7 +622,7 @@ mod tests {
                 }
                 for step in steps {
                     coordinator.drill(step.clone());
-                    coordinator.drill.iter_mut().for_each(|drill| drill.pulses = WARMUP_PULSES);
+                    warm_up(&mut coordinator);
                 }
 
                 let is_refusal = |record: Record| {

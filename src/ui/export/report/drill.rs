@@ -78,6 +78,9 @@ impl DrillRecord {
             }
             out.push('\n');
         }
+        if self.state.split.as_ref().is_some_and(|split| split.cut_ms().is_none()) {
+            out.push_str("A split was called off before it began.\n");
+        }
         if let Some(ms) = self.longest_gap {
             let _ = writeln!(out, "The longest pause in writes took {}.", seconds(ms));
         }

@@ -140,7 +140,7 @@ pub(crate) fn on_done(
 ) -> Vec<Effect> {
     match result {
         ClusterResult::JournalRead { node, topic, tail } => {
-            journal::on_read(cx, live, &node, topic, tail)
+            journal::on_read(cx, live, &node, topic, tail);
         }
         ClusterResult::RepairChecked(repair_options) => {
             let is_new_offer = repair_options.can_repair && !cx.run.is_repair_offered;

@@ -246,7 +246,8 @@ fn is_visible(cx: &Context, lab: &LabState, topic: Topic, prediction: &Predictio
     }
     let question = &prediction.question;
     // A replay's question need not be one of today's course.
-    down_after(cx, lab, topic) == Some(question.down) && !hides_open_question(cx, question.step)
+    let is_hidden = hides_open_question(cx, question.step) && !question.is_about_split();
+    down_after(cx, lab, topic) == Some(question.down) && !is_hidden
 }
 
 fn open_question<'a>(

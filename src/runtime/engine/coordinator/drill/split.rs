@@ -146,10 +146,20 @@ impl Coordinator {
         };
 
         let is_healing = matches!(split.stage, Stage::Healing | Stage::RemovingTimers);
+        let retries = split.busy.get(node).copied().unwrap_or_default();
         let error = match result {
             JobResult::Unlocked => return false,
             JobResult::Surveyed(_) => {
-                self.send_drill(node, Job::Apply(Box::new(split::heal())));
+                let task = if is_healing { split::heal() } else { split::set_timer() };
+                self.send_drill(node, Job::Apply(Box::new(task)));
+                return true;
+            }
+            // The connection may have been idle for long. Once the cut has begun, there is no time.
+            JobResult::Disconnected { .. }
+                if split.stage == Stage::SettingTimers && retries == 0 =>
+            {
+                split.busy.insert(node.clone(), 1);
+                self.send_drill(node, reconnect());
                 return true;
             }
             JobResult::Applied(TaskOutcome::Changed | TaskOutcome::Unchanged) => {
@@ -167,18 +177,23 @@ impl Coordinator {
                 split.touched.remove(node);
                 conflict.finding().headline
             }
-            _ if is_healing => format!("{node} could not be healed; its timer does that."),
+            // A connection that was lost is no news, unless it stays lost.
+            _ if is_healing && retries < MAX_RETRIES => {
+                split.busy.insert(node.clone(), retries + 1);
+                self.send_drill(node, reconnect());
+                return true;
+            }
+            _ if is_healing => format!("{node} cannot be reached; its timer heals it."),
             JobResult::Applied(TaskOutcome::Failed { error, tail }) => {
                 format!("{node} could not be cut off: {}.", tail.last().unwrap_or(error))
+            }
+            JobResult::Disconnected { reason, .. } => {
+                format!("The split is called off, because {node} is lost: {reason}.")
             }
             _ => format!("{node} cannot be reached, so the split is called off."),
         };
 
-        let retries = split.busy.remove(node).unwrap_or_default();
-        if is_healing && retries < MAX_RETRIES {
-            split.busy.insert(node.clone(), retries + 1);
-            self.send_drill(node, reconnect());
-        }
+        split.busy.remove(node);
         self.emit_drill_event(DrillEvent::Failed { error });
         if !is_healing {
             self.heal(true);
@@ -201,7 +216,10 @@ impl Coordinator {
                 self.advance_split();
             }
             (Stage::SettingTimers, None) if drill.pulses >= WARMUP_PULSES => self.cut(),
-            (Stage::RemovingTimers, _) => split.stage = Stage::Over,
+            (Stage::RemovingTimers, _) => {
+                split.stage = Stage::Over;
+                self.end_drill();
+            }
             (Stage::Cut, Some(healing)) => {
                 self.emit_drill_event(healing.into());
                 self.begin_stage(Stage::Healing, |_, _| split::heal());

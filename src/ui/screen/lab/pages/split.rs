@@ -89,7 +89,9 @@ pub fn choices(cx: &Context) -> Vec<SplitAction> {
         None if cx.machines().may_break() => vec![Begin, Back],
         None => vec![Back, Begin],
         Some(_) if !polls::is_drilling(cx) => vec![Leave],
-        Some(split) if split.stage <= SplitStage::Cut => vec![Heal, End],
+        // A second Enter must not undo the first. Esc still ends the drill.
+        Some(split) if split.stage == SplitStage::Preparing => Vec::new(),
+        Some(split) if split.stage == SplitStage::Cut => vec![Heal, End],
         Some(_) => vec![End],
     }
 }
@@ -181,6 +183,7 @@ impl Page<LabState> for Split {
             .to_owned();
         };
         match split.stage {
+            SplitStage::Preparing if drill.ended => "The drill is over. The network was not split.",
             _ if drill.ended => "The drill is over.",
             _ if self.is_ending => "Healing the network and checking every write. Then the drill ends.",
             SplitStage::Preparing => "Starting the clients and the nodes' timers.",
@@ -246,9 +249,12 @@ impl Page<LabState> for Split {
             SplitStage::Healed => 4,
             SplitStage::Examined => names.len(),
         });
-        (0..)
-            .zip(names)
-            .map(|(index, name)| (StepStatus::for_index(index, current), name))
-            .collect()
+        // A split can be healed before anyone misses the leader.
+        let lacks_election = current > 2 && state(cx).is_some_and(|split| !split.has_elected());
+        let status = |index| match index {
+            2 if lacks_election => StepStatus::Pending,
+            _ => StepStatus::for_index(index, current),
+        };
+        (0..).zip(names).map(|(index, name)| (status(index), name)).collect()
     }
 }

@@ -113,7 +113,9 @@ pub(crate) fn result_lines(
     // The pages of the cluster and the drill are the evidence, and need their rows.
     let shows_evidence = matches!(prediction.question.step, Step::Verify | Step::Drill);
     // The page of a split gives the reason too.
-    let is_explained = prediction.is_right() == Some(true) || prediction.question.is_about_split();
+    let is_explained = prediction
+        .is_right()
+        .is_some_and(|is_right| is_right || prediction.question.is_about_split());
     if !shows_evidence || !is_explained {
         let reason = predictions::reason(cx, prediction).unwrap_or_default();
         let mut rows = text::wrap(&format!("{}. {reason}", observed.evidence), width, "", "");

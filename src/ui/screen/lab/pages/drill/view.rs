@@ -176,16 +176,16 @@ fn member_row<'a>(cx: &Context, node: &'a MemberName, theme: &Theme) -> Row<'a> 
     let seen = drill.and_then(|drill| drill.member(node));
     let is_behind =
         seen.is_some_and(|seen| seen.stopped.is_some() || (seen.back.is_some() && !seen.caught_up));
-    let row = |state, note: &str| Row { node, state, note: note.to_owned(), is_behind };
+    let row = |state, remark: &str| Row { node, state, note: remark.to_owned(), is_behind };
 
     if let Some(seen) = seen
         && let Some((_, was_leader)) = seen.stopped
     {
         let label = if seen.starting { " starting" } else { " stopped" };
-        let note = if was_leader { ", was leader" } else { " by you" };
+        let remark = if was_leader { ", was leader" } else { " by you" };
         return row(
             [theme.error(), Span::styled(label, theme.bad)],
-            if seen.starting { "" } else { note },
+            if seen.starting { "" } else { remark },
         );
     }
     if has_lost_quorum(cx) {
@@ -195,14 +195,14 @@ fn member_row<'a>(cx: &Context, node: &'a MemberName, theme: &Theme) -> Row<'a> 
         return row([Span::styled("★ ", theme.leader), Span::styled("leader", theme.leader)], "");
     }
 
-    let (label, note) = match seen.map(|seen| (seen.back, seen.caught_up)) {
+    let (label, remark) = match seen.map(|seen| (seen.back, seen.caught_up)) {
         Some((Some(_), false)) => ("back, catching up", ""),
         Some((Some(true), true)) => ("back by its timer", ", caught up"),
         Some((Some(false), true)) => ("back, caught up", ""),
         _ if leader(cx).is_none() => ("electing a leader", ""),
         _ => ("follower", ""),
     };
-    row([Span::styled("● ", theme.good), label.into()], note)
+    row([Span::styled("● ", theme.good), label.into()], remark)
 }
 
 fn draw_clients(cx: &Context, drill: &DrillState, theme: &Theme, area: Rect, buf: &mut Buffer) {

@@ -41,14 +41,18 @@ fn list(cx: &Context) -> Vec<AskedQuestion> {
     open
 }
 
-/// Whether a drill on these machines gets as far as this question.
+/// Whether a drill gets as far as this question, without a student having to call their machines
+/// disposable.
 fn is_in_drill(cx: &Context, question: &AskedQuestion) -> bool {
     let members = cx.run.nodes.len();
     let stopped_before = question.down.saturating_sub(1);
+    let permission = may_stop(members, stopped_before, cx.machines());
+    let is_harmless = permission == StopPermission::Safe && !question.is_about_split();
     question.step == Step::Drill
         && cx.capabilities.drill
         && members > 2
-        && may_stop(members, stopped_before, cx.machines()) != StopPermission::Forbidden
+        && permission != StopPermission::Forbidden
+        && (is_harmless || cx.machines().may_break())
 }
 
 /// Whether the next question to answer is asked in the drill.

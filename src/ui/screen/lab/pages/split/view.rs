@@ -78,12 +78,12 @@ fn areas(cx: &Context, area: Rect) -> [Rect; 3] {
 fn draw_side(cx: &Context, sides: &Sides, side: Side, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let split = state(cx);
     let members = if side == Side::Majority { &sides.majority } else { &sides.minority };
-    let size = format!("{} of {}", capitalize(&number(members.len())), number(cx.run.nodes.len()));
+    let share = format!("{} of {}", capitalize(&number(members.len())), number(cx.run.nodes.len()));
     // Before the cut, the titles would answer the prediction.
     let panel = match side {
-        _ if !split.is_some_and(SplitState::is_cut) => Panel::new(size),
-        Side::Majority => Panel::new(format!("{size}: a quorum")).emphasis(Emphasis::Good),
-        Side::Minority => Panel::new(format!("{size}: no quorum"))
+        _ if !split.is_some_and(SplitState::is_cut) => Panel::new(share),
+        Side::Majority => Panel::new(format!("{share}: a quorum")).emphasis(Emphasis::Good),
+        Side::Minority => Panel::new(format!("{share}: no quorum"))
             .emphasis(Emphasis::Warning)
             .summary(format!("a write needs {}", number(cx.run.quorum()))),
     };
@@ -115,9 +115,9 @@ fn row<'a>(cx: &Context, node: &'a MemberName, theme: &Theme) -> Row<'a> {
 
     let state = match seen {
         Some(seen) if !seen.up => [theme.muted("? "), "no answer".into()],
-        Some(seen) if !seen.has_leader && is_cut_off && was_leader => waiting("was leader"),
-        Some(seen) if !seen.has_leader && is_cut_off => waiting("no leader"),
-        Some(seen) if !seen.has_leader => waiting("electing"),
+        Some(seen) if seen.leader.is_none() && is_cut_off && was_leader => waiting("was leader"),
+        Some(seen) if seen.leader.is_none() && is_cut_off => waiting("no leader"),
+        Some(seen) if seen.leader.is_none() => waiting("electing"),
         // For a moment, the old leader does not know that it has been replaced.
         _ if is_cut_off && was_leader => leader,
         _ if polls::leader(cx).as_ref() == Some(node) => leader,
@@ -162,7 +162,7 @@ fn describe(reply: Option<Reply>, theme: &Theme) -> (Span<'static>, Span<'static
     match reply {
         None => (theme.muted("·"), Span::default()),
         Some(Reply::Count(count)) => (theme.ok(), count.to_string().into()),
-        Some(Reply::Acknowledged) => (theme.ok(), "acknowledged".into()),
+        Some(Reply::Acknowledged) => (theme.ok(), "works again".into()),
         Some(Reply::Waiting) => (theme.running(), "no answer yet".into()),
         Some(Reply::TimedOut) => (theme.error(), "times out".into()),
         Some(Reply::Failed) => (theme.error(), "fails".into()),
@@ -173,7 +173,7 @@ fn describe(reply: Option<Reply>, theme: &Theme) -> (Span<'static>, Span<'static
 fn draw_outline(theme: &Theme, area: Rect, buf: &mut Buffer) {
     let mut writer = Panel::new("The split").draw(theme, area, buf);
     writer.paragraph("1. All members keep running, but no message crosses to the other side.");
-    writer.paragraph("2. A client on each side writes keys, and counts them.");
+    writer.paragraph("2. On each side, a client writes, and counts the keys of the larger side.");
     writer.paragraph("3. You heal the network, and every write is looked up.");
 }
 
