@@ -271,7 +271,7 @@ fn the_readmes_picture_is_that_of_the_recorded_run() {
     assert!(kept.contains("Drill: stop the leader") && kept.contains("A client keeps writing."));
     // Without the animation, the first variant of each row is visible.
     let still: String = kept.lines().filter(|line| line.contains("translate(0 0)")).collect();
-    for words in ["STARTING", "Certs", "Install", "3 files"] {
+    for words in ["SPLIT", "a quorum", "no quorum", "times out"] {
         assert!(still.contains(words), "{words} in {still}");
     }
 }

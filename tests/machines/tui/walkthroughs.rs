@@ -174,6 +174,9 @@ fn do_the_first_lab(lab: &Lab, pause: Duration) {
     reader.draw("lab-menu.svg", "Back to the shell");
     reader.session.press(F2);
     start_three_members(&mut reader);
+    hand_over(&mut reader.session, "Do Start on all machines");
+    wait_for_step(&mut reader.session, "Verify");
+    predict_in_menu(&mut reader.session, "1");
     hand_over(&mut reader.session, "Do the rest");
     reader.session.wait_for(IS_UP);
     reader.draw("lab-cluster.svg", "Details");
