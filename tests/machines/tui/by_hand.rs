@@ -10,7 +10,7 @@ use std::{
 use tempfile::TempDir;
 
 use super::{
-    checklist::{follow_checklist, is_over, shown_step, type_next_command},
+    checklist::{follow_checklist, is_over, shown_command, shown_step, type_next_command},
     guided::inspector,
     terminal::PAGE_DOWN,
 };
@@ -339,6 +339,9 @@ pub(super) fn do_step(lab: &Lab, session: &mut Session) -> Vec<String> {
 
 /// nano gets most of the window, and shows the blanks.
 fn edit_starter_file(session: &mut Session) {
+    // In a small window, the lesson leaves room only for the current item.
+    session.wait_longer("chgrp etcd", STEP_TIMEOUT_FACTOR);
+    session.press(&(shown_command(&session.text()).expect("a command").join("\r") + "\r"));
     session.wait_longer("etcd.default has __IP__ __NAME__ __STATE__", STEP_TIMEOUT_FACTOR);
     session.press("nano etcd.default\r");
     session.wait_for(r#"ETCD_NAME="__NAME__""#);

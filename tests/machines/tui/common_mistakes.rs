@@ -14,8 +14,8 @@ use tempfile::TempDir;
 
 use super::{
     by_hand::{
-        F3, STEP_TIMEOUT_FACTOR, answer_if_asked, choose_in_menu, do_step, finish_run, hand_over,
-        open_shell, run_step, select, start_guided, wait_for_step,
+        F3, STEP_TIMEOUT_FACTOR, answer_if_asked, choose_in_menu, continue_after_verify, do_step,
+        finish_run, hand_over, open_shell, run_step, select, start_guided, wait_for_step,
     },
     checklist::{checklist_rows, is_at_prompt, shown_command},
 };
@@ -217,7 +217,8 @@ pub(crate) fn a_user_with_sudo_types_each_correction_as_it_is_shown(lab: &Lab) {
 
     session.wait_longer("etcdctl put", STEP_TIMEOUT_FACTOR);
     list_members(lab, &mut session);
-    enter(&mut session, "", "Your cluster is up.");
+    continue_after_verify(&mut session);
+    session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
     session.press("q");
     session.wait_for_exit();
     let is_credit =
