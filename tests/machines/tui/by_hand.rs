@@ -118,7 +118,7 @@ pub(super) fn predict_in_menu(session: &mut Session, number: &str) {
 
 /// Presses Enter after Verify by hand, and answers its question if that comes first.
 pub(super) fn continue_after_verify(session: &mut Session) {
-    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("All done. Press Enter", STEP_TIMEOUT_FACTOR);
     if session.text().contains("make your prediction") {
         session.press("\r");
         session.answer("Cancel", "1");
