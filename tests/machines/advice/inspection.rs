@@ -54,7 +54,7 @@ const STARTS: [&str; 32] = [
     "quorate backup {cluster_name} --list",
 ];
 /// These are whole commands: with more arguments, they change something.
-const WHOLE: [&str; 2] = ["ip route", "timedatectl"];
+const WHOLE: [&str; 3] = ["ip route", "ip rule", "timedatectl"];
 
 pub(crate) fn only_inspects(command: &str) -> bool {
     command.split("; ").all(|part| {
