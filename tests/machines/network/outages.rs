@@ -187,7 +187,7 @@ fn edit_in_lab(lab: &Lab, time: Duration) {
     let mut route = Route::direct(lab);
     let mut student = route.open(&["up", &lab.file()]);
     student.answer_each(&[("Enter guided", ENTER), ("▸ Next: Certificates", ENTER)]);
-    student.answer_each(&[("read the private key?", "2"), ("▸ no ", ENTER)]);
+    student.answer_each(&[("▸ Do it by hand", ENTER)]);
     let mut shells = [student, route.open(&["shell", N1, &lab.file(), "-q"]), route.plain_ssh(N1)];
     begin_editing(&mut shells);
 
