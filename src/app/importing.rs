@@ -66,7 +66,7 @@ pub(crate) struct PendingImport {
 impl PendingImport {
     /// The fault that the owner has to repair before a takeover.
     pub(crate) fn repair(&self) -> Option<&Diagnosis> {
-        self.found.repair.as_ref()
+        self.found.repair.as_ref().or(self.found.hindrance.as_ref())
     }
 
     pub(crate) fn discover(
@@ -165,7 +165,9 @@ impl PendingImport {
 
     /// A sentence on what it takes for quorate to change the cluster.
     fn describe_changes(&self, cluster: &str) -> String {
-        if self.found.needs_tls_move {
+        if let Some(hindrance) = self.found.hindrance.clone() {
+            hindrance.for_cluster(cluster).with_remedy()
+        } else if self.found.needs_tls_move {
             format!("Changes need the move to TLS: `quorate enable-tls {cluster}` shows the way.")
         } else if let Some(why) = &self.found.obstacle {
             format!("quorate cannot make changes to it, because of this: {why}.")

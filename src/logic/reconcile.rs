@@ -15,6 +15,7 @@ mod findings;
 mod firewall;
 mod first_start;
 pub mod folder_age;
+pub mod handover;
 pub mod manual_repair;
 mod observe;
 mod obstacle;
@@ -45,10 +46,10 @@ pub use self::{
     divergence::outvoted,
     findings::{blocker_to_report, findings, occasion, reason, unlisted_member},
     observe::addresses_to_query,
-    obstacle::clause as takeover_obstacle,
-    preflight::{findings as preflight, ignored_settings, missing_backup_login, unmanageable},
+    preflight::{findings as preflight, ignored_settings, missing_backup_login},
     release_notes::release_notes,
     round::assignments,
+    takeover::offer as takeover_offer,
     tasks::{assigned_tasks, probes},
     unfinished::{tls_move_finding, unfinished_restore, unfinished_upgrade},
 };

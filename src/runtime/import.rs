@@ -36,7 +36,9 @@ pub struct Discovery {
     client_listeners: BTreeMap<MemberName, IpAddr>,
     /// The member list. Without a quorum, it comes from the members' settings and data.
     pub running: members::ListedCluster,
-    /// Why quorate cannot take the cluster over, as a clause.
+    /// Why quorate cannot run one of the members as it runs now, and how to get past that.
+    pub hindrance: Option<Diagnosis>,
+    /// Why a cluster file cannot manage the cluster, as a clause.
     pub obstacle: Option<String>,
     /// The fault that has to be repaired before any other change.
     pub repair: Option<Diagnosis>,

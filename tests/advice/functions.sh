@@ -55,10 +55,10 @@ add_member() {
 
 # remove_member NUMBER
 remove_member() {
-  awk -v name="name = \"icc-etcd-$1\"" '
+  awk -v name="name = \"icc-etcd-$1\"" -v derived="name = \"etcd-$(address "$1" | tr . -)\"" '
     function flush() { if (!is_removed) printf "%s", table; table = ""; is_removed = 0 }
     /^\[/ { flush() }
-    { table = table $0 "\n"; if ($0 == name) is_removed = 1 }
+    { table = table $0 "\n"; if ($0 == name || $0 == derived) is_removed = 1 }
     END { flush() }' "$FOLDER/cluster.toml" >edited.toml
   mv edited.toml "$FOLDER/cluster.toml"
 }

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     base::lenient,
-    cluster::MemberName,
+    cluster::{ClusterId, MemberName},
     logic::findings::{Finding, Severity},
 };
 
@@ -264,9 +264,37 @@ impl Diagnosis {
     /// Call this before showing a diagnosis to the user. The engine calls it for all that it emits.
     #[must_use]
     pub fn for_cluster(mut self, argument: &str) -> Self {
-        self.values.retain(|(name, _)| name != CLUSTER_VALUE);
-        self.values.push((CLUSTER_VALUE.to_owned(), argument.to_owned()));
+        self.set(CLUSTER_VALUE, argument.to_owned());
+        if let Some(repair) = self.repair.take() {
+            let repair = repair.for_cluster(argument);
+            self.set(placeholder::steps::NAME, repair.finding().remedy);
+            self.repair = Some(repair.into());
+        }
         self
+    }
+
+    /// Makes the remedy's commands adopt this cluster.
+    #[must_use]
+    pub fn for_adopted(mut self, cluster: Option<ClusterId>) -> Self {
+        self.values.extend(cluster.map(|id| (ADOPTED_VALUE.to_owned(), id.to_string())));
+        self
+    }
+
+    /// The values `fault` and `steps`, with which another finding includes this one.
+    pub fn as_part(&self) -> (String, String) {
+        let Finding { headline, cause, remedy, .. } = self.finding();
+        (format!("{headline} {cause}"), remedy)
+    }
+
+    /// Names the finding whose [`Self::as_part`] this one includes.
+    #[must_use]
+    pub fn with_repair(self, repair: Self) -> Self {
+        Self { repair: Some(repair.into()), ..self }
+    }
+
+    fn set(&mut self, name: &str, value: String) {
+        self.values.retain(|(other, _)| other != name);
+        self.values.push((name.to_owned(), value));
     }
 
     /// Applies a second variant, with its values. Call it right after [`found`].
@@ -408,7 +436,7 @@ impl Diagnosis {
         for name in
             [AGAIN_VALUE, CONSENTING_VALUE].into_iter().filter(|n| self.value_by_name(n).is_none())
         {
-            values.push((name.to_owned(), Fix::Up.command(cluster)));
+            values.push((name.to_owned(), self.command_of(&Fix::Up, cluster)));
         }
         if let Some(fix) = self.named_fixes.first() {
             values.push(("fix".to_owned(), self.command_of(fix, cluster)));

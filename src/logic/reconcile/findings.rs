@@ -8,7 +8,7 @@ use std::{
 use itertools::Itertools;
 
 use super::{
-    Assessment, Inputs, KnownCluster, divergence, file_version,
+    Assessment, Inputs, KnownCluster, divergence, file_version, handover,
     observe::{Observer, damage},
     refusal::{needs_version, refusal},
     restore, start_over, succession, unfinished,
@@ -233,7 +233,7 @@ fn detailed_reason(
     let node = |index: NodeIndex| surveys.get_key_value(&cluster.members.get(index)?.name);
 
     match reason {
-        Reason::ConfirmCluster(_) => Some(unknown_cluster(existing?)),
+        Reason::ConfirmCluster(_) => Some(unknown_cluster(inputs, surveys, existing?)),
         Reason::EarlierAttempt => start_over::findings::refusal(assessment, surveys),
         Reason::DuplicateMember { .. } => duplicate_member(cluster, existing?),
         Reason::IncompatibleVersion(has) => {
@@ -426,12 +426,22 @@ pub fn unlisted_member(extra: &KnownMember, members: &[KnownMember]) -> Diagnosi
 }
 
 /// An unconfirmed cluster may be a different one that shares machines with this file.
-fn unknown_cluster(existing: &ExistingCluster) -> Diagnosis {
+fn unknown_cluster(inputs: Inputs<'_>, surveys: &Surveys, existing: &ExistingCluster) -> Diagnosis {
     let listed = existing.members.iter().flatten().map(|member| member.name.as_str());
     let listed: Vec<_> = listed.collect();
     let with_data = existing.roles.iter().filter(|(_, role)| matches!(role, Role::Member(_)));
     let with_data: Vec<_> = with_data.map(|(name, _)| name.as_str()).collect();
     let members = if listed.is_empty() { with_data } else { listed }.join(", ");
+
+    let mut request = inputs.request.clone();
+    let is_tried = request.consents.adopt.replace(existing.id) == Some(existing.id);
+    let needs_handover = !is_tried && surveys.values().any(|node| node.facts.is_foreign());
+    if needs_handover && let Some(hindrance) = handover::hindrance(inputs, surveys, request) {
+        let (fault, steps) = hindrance.as_part();
+        let values =
+            values!(cluster = existing.id, members = members, fault = fault, steps = steps);
+        return found(Key::UNKNOWN_CLUSTER_HINDERED, None, values).with_repair(hindrance);
+    }
     found(Key::UNKNOWN_CLUSTER, None, values!(cluster = existing.id, members = members))
 }
 

@@ -5,6 +5,8 @@
 
 mod cause;
 mod commands;
+mod comparison;
+mod disagreement;
 #[cfg(test)]
 mod tests;
 
@@ -41,7 +43,8 @@ impl<'a> Node<'a> {
     }
 
     fn is(self, entry: &KnownMember) -> bool {
-        entry.peer_urls.iter().any(|url| Some(url.as_str()) == self.service.peer_url())
+        self.service.owner().is_some_and(|(id, _)| id == entry.id)
+            || entry.peer_urls.iter().any(|url| Some(url.as_str()) == self.service.peer_url())
     }
 
     /// Only the next write raises the alarm, also after someone has cleared it too early.
@@ -86,7 +89,9 @@ impl<'a> UnmanagedNodes<'a> {
             .lone_survivor()
             .or_else(|| self.without_other_clusters())
             .or_else(|| self.blocked())
+            .or_else(|| self.disagreement())
             .or_else(|| self.stopped())
+            .or_else(|| self.never_ready())
             .or_else(|| self.full())
             .or_else(|| self.removed())
             .or_else(|| self.never_started())
@@ -164,7 +169,10 @@ impl<'a> UnmanagedNodes<'a> {
         if let [added] = others.as_slice()
             && added.name.is_empty()
         {
-            if let Some(waiting) = self.nodes().find(|other| other.is(added)) {
+            // The new member could not reach a peer that is listed at the wrong URL.
+            if let Some(waiting) = self.nodes().find(|other| other.is(added))
+                && self.disagreements().is_empty()
+            {
                 return join(waiting, &own);
             }
             let url = added.peer_urls.join(", ");
@@ -248,6 +256,21 @@ impl<'a> UnmanagedNodes<'a> {
             node.service.unit == first.service.unit && is_only_stopped(node.name, node.service)
         });
         Some(start(first.service, &alike.map(|node| node.name).collect::<Vec<_>>()))
+    }
+
+    /// Members that serve, although systemd still waits for their start.
+    fn never_ready(&self) -> Option<Diagnosis> {
+        let waiting = || {
+            self.nodes().filter(|node| node.service.awaits_readiness && node.serving().is_some())
+        };
+        let service = waiting().next()?.service;
+        let alike = waiting().filter(|node| node.service.unit == service.unit);
+        let values = values!(
+            nodes = list(&alike.map(|node| node.name).collect::<Vec<_>>()),
+            unit = service.unit,
+            command = commands::start_without_waiting(service)
+        );
+        Some(found(Key::REPAIR_FIRST_NEVER_READY, None, values))
     }
 
     fn full(&self) -> Option<Diagnosis> {
@@ -457,6 +480,6 @@ fn cannot_start(node: &str, service: &Service, replaceable: Option<MemberId>) ->
 }
 
 /// The values come from the nodes. A backtick in one would seem to end the command inside its quotes.
-fn can_be_copied(advice: &Diagnosis) -> bool {
+pub(super) fn can_be_copied(advice: &Diagnosis) -> bool {
     advice.values.iter().all(|(_, value)| !value.contains('`'))
 }

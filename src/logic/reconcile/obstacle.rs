@@ -1,22 +1,22 @@
 //! Why quorate's unit cannot run a member as it runs now, and how to get past each obstacle.
 
+mod own_unit;
+
 use std::fmt::Display;
 
 use super::{
-    manual_repair::has_expired,
+    manual_repair::{can_be_copied, has_expired},
+    start_over::findings::starter_finding,
     takeover::{WAL_DIR, log_files},
 };
 use crate::{
-    cluster::{Member, releases::Feature},
+    cluster::{Member, file::DATA_DIR, releases::Feature},
     logic::{
         findings::{Diagnosis, Key, found, values},
         plan::Trust,
         script::quote,
-        steps::{
-            NodeContext,
-            configure::{env_file, kept},
-        },
-        survey::{Facts, process::Process},
+        steps::configure::{env_file, kept},
+        survey::{Facts, process::Process, starter::Starter},
     },
 };
 
@@ -52,8 +52,14 @@ impl Obstacle {
 }
 
 /// Refuses a member that neither a takeover nor a move to TLS can handle.
-pub(super) fn finding(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    let Obstacle { kind, why, subject } = find(node.member, node.facts)?;
+pub(super) fn finding(member: &Member, facts: &Facts) -> Option<Diagnosis> {
+    let Obstacle { kind, why, subject } = find(member, facts)?;
+    if matches!(kind, ObstacleKind::SharedUnit)
+        && let Some(advice) = way_to_own_unit(member, facts, &why)
+    {
+        return Some(advice);
+    }
+
     let key = match kind {
         ObstacleKind::Container => Key::CANNOT_TAKE_OVER,
         ObstacleKind::SharedUnit => Key::CANNOT_TAKE_OVER_SHARED_UNIT,
@@ -67,15 +73,27 @@ pub(super) fn finding(node: &NodeContext<'_>) -> Option<Diagnosis> {
         ObstacleKind::Url => Key::CANNOT_TAKE_OVER_URL,
     };
 
-    let wal = node.facts.data_dir(node.cluster).join("member/wal");
-    let wal = wal.to_string_lossy();
+    let data_dir = facts.process.as_ref().and_then(|process| process.data_dir.as_deref());
+    let wal = format!(
+        "{}/member/wal",
+        data_dir.or(env_file::value(facts, "ETCD_DATA_DIR")).unwrap_or(DATA_DIR)
+    );
     let values = values!(why = why, subject = subject, wal = quote(&wal));
-    Some(found(key, Some(&node.member.name), values))
+    Some(found(key, Some(&member.name), values))
 }
 
-/// Why a takeover cannot handle a member, as a clause.
-pub fn clause(member: &Member, facts: &Facts) -> Option<String> {
-    find(member, facts).map(|obstacle| obstacle.why)
+/// Whatever would start the old process again has to go first.
+fn way_to_own_unit(member: &Member, facts: &Facts, why: &str) -> Option<Diagnosis> {
+    let restarts_it = |starter: &&Starter| {
+        matches!(starter, Starter::Command { .. } | Starter::Supervisor { .. } | Starter::Loop(_))
+    };
+    if let Some(starter) = facts.obstacles.starters.iter().find(restarts_it) {
+        return Some(starter_finding(&member.name, starter, true));
+    }
+
+    let command = own_unit::install(facts.process.as_ref()?, facts.has_quorum())?;
+    let values = values!(why = why, command = command);
+    Some(found(Key::CANNOT_TAKE_OVER_OWN_UNIT, Some(&member.name), values)).filter(can_be_copied)
 }
 
 fn find(member: &Member, facts: &Facts) -> Option<Obstacle> {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use itertools::Itertools;
 
-use super::{address::old_address, obstacle, takeover};
+use super::{address::old_address, takeover};
 use crate::{
     cluster::{defaults::QUOTA_FLAG, etcd::variable},
     logic::{
@@ -27,7 +27,7 @@ const PARSE_ERRORS: [&str; 3] = ["parse error", "error parsing", "invalid syntax
 /// Checks all members, and reports shared problems once.
 pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnosis> {
     let members: Vec<_> = nodes.filter(NodeContext::is_member).collect();
-    let mut findings = Vec::from_iter(takeover::confirmation(&members));
+    let mut findings = Vec::new();
     let nodes = || members.iter().map(|node| (node.facts, node.inputs));
     let is_in_use = |key: &str, value: &str| {
         nodes().any(|(facts, _)| env_file::value(facts, key) == Some(value))
@@ -38,12 +38,6 @@ pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnos
     findings.extend(lost_names(&members));
     findings.extend(members.iter().find_map(backup_login));
     findings
-}
-
-/// Why quorate can make no change at all to a cluster that someone else runs. Other findings would
-/// advise changes to that cluster which serve no purpose, or harm it.
-pub fn unmanageable<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnosis> {
-    nodes.filter(NodeContext::is_member).filter_map(|node| obstacle::finding(&node)).collect()
 }
 
 /// Reports that scheduled backups cannot authenticate. That blocks only a run which would install

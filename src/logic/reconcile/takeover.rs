@@ -1,12 +1,15 @@
 //! Takes over members that were set up without quorate, preserving their settings.
 
+use std::collections::BTreeMap;
+
+use super::{Inputs, handover};
 use crate::{
-    cluster::url::Url,
+    cluster::{MemberName, url::Url},
     logic::{
         findings::{Diagnosis, Fix, Key, found, values},
         script::{Script, ScriptBuilder, here_doc, layout::PROFILE},
         steps::{
-            NodeContext, NodeInputs,
+            NodeContext, NodeFiles, NodeInputs, SurveyedNode,
             configure::{env_file, etcdctl_profile},
             files::cat,
         },
@@ -112,17 +115,35 @@ pub(super) fn ownership_functions(node: &NodeContext<'_>) -> ScriptBuilder {
 }
 
 /// Asks once for all members that would be taken over, and lists what each would lose.
-pub(super) fn confirmation(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
-    let foreign: Vec<_> = members.iter().filter(|node| node.facts.is_foreign()).collect();
+pub fn offer(
+    inputs: Inputs<'_>,
+    files: &BTreeMap<MemberName, NodeFiles>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+) -> Option<Diagnosis> {
+    let nodes = NodeContext::all(inputs.cluster, files, surveys);
+    let foreign: Vec<_> =
+        nodes.filter(|node| node.is_member() && node.facts.is_foreign()).collect();
     if foreign.iter().all(|node| node.inputs.may_move_aside) {
         return None;
     }
 
     let names: Vec<_> = foreign.iter().map(|node| node.member.name.as_str()).collect();
-    let nodes = foreign.iter().map(|node| node.member.name.clone()).collect();
+    let nodes: Vec<_> = foreign.iter().map(|node| node.member.name.clone()).collect();
+    let mut request = inputs.request.clone();
+    request.consents.move_aside.extend(nodes.clone());
+
+    // The remedy of a hindrance may name a node, and has to lead to the complete consent.
+    if inputs.request.consents.move_aside.is_empty()
+        && let Some(hindrance) = handover::hindrance(inputs, surveys, request)
+    {
+        let (fault, steps) = hindrance.as_part();
+        let values = values!(nodes = names.join(", "), fault = fault, steps = steps);
+        return Some(found(Key::TAKEOVER_HINDERED, None, values).with_repair(hindrance));
+    }
+
     let finding = found(Key::TAKEOVER, None, values!(nodes = names.join(", ")))
         .with_fix(Fix::TakeOver { nodes });
-    Some(finding.with_evidence(foreign.into_iter().filter_map(loss).collect()))
+    Some(finding.with_evidence(foreign.iter().filter_map(loss).collect()))
 }
 
 fn loss(node: &NodeContext<'_>) -> Option<String> {

@@ -43,6 +43,8 @@ pub struct Process {
     pub unit: Option<String>,
     /// A login session, or another program's service, that contains the process. Never stop it.
     pub shared_unit: Option<String>,
+    /// Read only if it has no unit of its own.
+    pub launch: Option<Launch>,
     /// Keyed by variable name, such as `ETCD_NAME`.
     pub settings: BTreeMap<String, String>,
     /// Its unit does not read the settings that quorate writes, or flags or a file override them.
@@ -59,6 +61,16 @@ pub struct Process {
     pub tools: BTreeSet<String>,
 }
 
+/// How a process was started.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Launch {
+    pub user: String,
+    /// The working directory.
+    pub directory: String,
+    /// Its flags and variables, by variable name. They may only name a configuration file.
+    pub settings: BTreeMap<String, String>,
+}
+
 impl Process {
     /// Reads the `process` lines of a survey.
     pub(crate) fn parse(output: &str) -> Option<Self> {
@@ -73,6 +85,7 @@ impl Process {
             executable: executable.trim_end_matches(" (deleted)").to_owned(),
             unit: values("process-unit ").next().map(str::to_owned),
             shared_unit: values("process-shared-unit ").next().map(str::to_owned),
+            launch: None,
             ignores_env_file: flags.keys().any(|key| settings::is_managed(key))
                 || values("process-settings other").next().is_some(),
             settings: variables.chain(flags).filter(|(_, value)| !value.is_empty()).collect(),
@@ -82,6 +95,13 @@ impl Process {
             has_private_network: values("process-network ").next().is_some(),
             tools: values("process-tool ").map(str::to_owned).collect(),
         };
+
+        let launch = values("process-launch ").next().and_then(|line| line.split_once(' '));
+        process.launch = launch.map(|(user, directory)| Launch {
+            user: user.to_owned(),
+            directory: directory.to_owned(),
+            settings: process.settings.clone(),
+        });
 
         if let Some(path) = process.settings.remove("ETCD_CONFIG_FILE") {
             let bytes = values("process-config ").filter_map(|part| decode_block(part).ok());

@@ -35,6 +35,8 @@ pub struct Service {
     /// If the last start has failed: etcd's last error, or else systemd's result.
     pub failure: Option<String>,
     pub lacks_program: bool,
+    /// etcd runs, and systemd will end it unless the unit reports readiness in time.
+    pub awaits_readiness: bool,
     /// Another user, who owns some of the data.
     pub wrong_owner: Option<String>,
     pub data_dir: String,
@@ -44,6 +46,10 @@ pub struct Service {
     pub data_version: Option<EtcdVersion>,
     /// The member list in the database. Read only if etcd does not serve.
     pub stored_members: Option<Vec<KnownMember>>,
+    /// Whether the database has authentication turned on. Read only if etcd does not serve.
+    pub has_authentication: Option<bool>,
+    /// The unit's file and its drop-ins.
+    pub unit_files: Vec<String>,
     /// The unit's environment files and etcd's own configuration file, as far as they exist.
     pub settings_files: Vec<String>,
     /// The output of `diagnose::evidence::service_script`. Read only if etcd does not serve.
@@ -156,6 +162,9 @@ impl Service {
     /// behind a start script.
     pub fn parse(output: &str) -> Option<Self> {
         let value = |key: &str| output.lines().find_map(|line| line.strip_prefix(key));
+        let paths = |key: &str| {
+            output.lines().filter_map(|line| Some(line.strip_prefix(key)?.to_owned())).collect()
+        };
         value("service ends")?;
         let etcd = Process::parse(output).filter(|etcd| etcd.unreadable.is_empty())?;
 
@@ -167,15 +176,15 @@ impl Service {
             version: value("version ").and_then(|version| version.parse().ok()),
             failure: value("failure ").map(str::to_owned),
             lacks_program: value("missing program").is_some(),
+            awaits_readiness: value("awaits readiness").is_some(),
             wrong_owner: value("owner ").map(str::to_owned),
             data_dir: etcd.data_dir.as_deref()?.trim_end_matches('/').to_owned(),
             data: value("data").map(|hex| Data::from_wal(hex.trim())),
             data_version: None,
             stored_members: None,
-            settings_files: output
-                .lines()
-                .filter_map(|line| Some(line.strip_prefix("settings-file ")?.to_owned()))
-                .collect(),
+            has_authentication: None,
+            unit_files: paths("unit-file "),
+            settings_files: paths("settings-file "),
             evidence: None,
             etcd,
         })
@@ -197,6 +206,11 @@ impl Service {
     pub fn file(&self, variable: &str) -> Option<String> {
         let path = Path::new(&self.directory).join(self.etcd.setting(variable)?);
         Some(path.display().to_string())
+    }
+
+    /// The member's name in its settings.
+    pub fn name(&self) -> &str {
+        self.etcd.setting("ETCD_NAME").unwrap_or("default")
     }
 
     pub fn peer_url(&self) -> Option<&str> {

@@ -62,6 +62,10 @@ report_other_settings "$(property EnvironmentFiles | tr '\n' ' ')"
 for file in $(property EnvironmentFiles) "$(absolute "$(config='' && setting config-file ETCD_CONFIG_FILE)")"; do
   [ ! -f "$file" ] || echo "settings-file $file"
 done
+for file in $(property FragmentPath,DropInPaths); do echo "unit-file $file"; done
+if [ "$main" -gt 0 ] && [ "$(property SubState)" = start ] && [ "$(property TimeoutStartUSec)" != infinity ]; then
+  echo 'awaits readiness'
+fi
 echo "user ${user:-root}"
 echo "directory $directory"
 # A member that waits for a quorum runs into the unit's timeout.

@@ -19,7 +19,7 @@ use crate::{
             Source, decide, values,
         },
         plan::{ChangeKind, Plan, Reason, Rules, Scope},
-        reconcile::{self, Assessment, Inputs, KnownCluster, as_found},
+        reconcile::{self, Assessment, Inputs, KnownCluster, as_found, handover},
         record::{Event, Intent, Observation, RunOutcome, StepOutcome, release_note::ReleaseNote},
         render::plan_text::{Basis, PlanText, review},
         run_view::RunView,
@@ -250,6 +250,7 @@ fn check_nodes(
 
     let mut found: Vec<_> =
         nodes().flat_map(|node| preflight::check_node(&node, tasks(&node))).collect();
+    found.extend(reconcile::takeover_offer(overview.inputs(config), files, surveys));
     found.extend(reconcile::preflight(nodes()));
     found.extend(certificates::check(config, bundles, surveys));
     found.extend(missing_keys::finding(config, surveys));
@@ -294,7 +295,8 @@ fn unmet_precondition(config: &RunConfig, overview: &Overview) -> Option<Vec<Dia
 /// Why this folder cannot manage the cluster at all, which makes the other checks pointless.
 fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosis>> {
     let nodes = NodeContext::all(&config.cluster, config.vault.node_files(), &overview.surveys);
-    let unmanageable = reconcile::unmanageable(nodes);
+    let members = nodes.filter(NodeContext::is_member);
+    let unmanageable = handover::obstacles(members.map(|node| (node.member, node.facts)));
     let is_managed = overview.surveys.values().any(|node| node.facts.applied.is_some());
     let enables_tls = config.request.operation == Operation::EnableTls;
     let report = |key| vec![findings::found(key, None, values!())];

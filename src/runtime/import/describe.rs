@@ -20,7 +20,7 @@ use crate::{
         secret_setting,
     },
     logic::{
-        reconcile,
+        reconcile::handover,
         script::layout::{ROOT_USER_CERT, ROOT_USER_KEY},
         steps::{backup::schedule, configure::client_address},
         survey::{Facts, observation::KnownMember, settings},
@@ -84,9 +84,11 @@ pub(super) fn describe(
         ))
     });
 
+    let members = surveyed.iter().map(|(node, survey)| (&node.member, &survey.facts));
     let mut found = Discovery {
         cluster,
-        obstacle: takeover_obstacle(&surveyed),
+        hindrance: handover::obstacles(members).into_iter().next(),
+        obstacle: None,
         repair: None,
         needs_tls_move: all_facts.iter().any(|facts| facts.needs_tls_move()),
         needs_takeover: all_facts.iter().any(|facts| facts.is_foreign()),
@@ -137,13 +139,6 @@ fn version_to_pin(all_facts: &[&Facts]) -> Option<EtcdVersion> {
         return None;
     }
     all_facts.iter().filter_map(|facts| facts.running_version()).max()
-}
-
-fn takeover_obstacle(surveyed: &[(&Node, &NodeSurvey)]) -> Option<String> {
-    surveyed.iter().find_map(|(node, survey)| {
-        let why = reconcile::takeover_obstacle(&node.member, &survey.facts)?;
-        Some(format!("{}: {why}", node.member.name))
-    })
 }
 
 fn setting<'a>(facts: &'a Facts, variable: &str) -> Option<&'a str> {

@@ -151,7 +151,7 @@ pub fn discover(
         .and_then(|()| describe(name, entry.login.clone(), running, nodes));
     match (found, repair) {
         (Ok(found), repair) => {
-            let expiry = expiry.filter(|_| found.obstacle.is_none());
+            let expiry = expiry.filter(|_| found.hindrance.is_none() && found.obstacle.is_none());
             Ok(Discovery { repair: repair.or(expiry), ..found })
         }
         (Err(_), Some(repair)) => Err(ImportError::NeedsRepair(repair.into())),

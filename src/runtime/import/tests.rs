@@ -92,6 +92,10 @@ fn set_pem(node: &mut Node, setting: &'static str, pem: &str) {
     node.survey.as_mut().unwrap().certificates.insert(setting, pem.into());
 }
 
+fn obstacle(found: &Discovery) -> Option<String> {
+    found.hindrance.as_ref().map(|why| why.finding().headline).or_else(|| found.obstacle.clone())
+}
+
 fn keys(found: &Discovery) -> Vec<String> {
     let key = |key: &RemoteKey| format!("{}:{} {}", key.member.name, key.path, key.files[1]);
     found.keys.iter().map(key).collect()
@@ -131,7 +135,7 @@ fn the_file_has_the_members_version_data_dir_and_shared_settings() {
     assert_eq!(etcd.version, Some(EtcdVersion::new(3, 5, 36)));
     assert_eq!(Vec::from_iter(etcd.settings.clone()), [("snapshot-count".into(), "5000".into())]);
     assert_eq!(keys(&found), ["n1:/tls/peer.key kubernetes-key.pem"]);
-    assert_eq!((found.obstacle, found.needs_takeover, found.notes), (None, true, vec![]));
+    assert_eq!((obstacle(&found), found.needs_takeover, found.notes), (None, true, vec![]));
 
     let packaged = import(|_, node| {
         process(node).executable = "/usr/bin/etcd".to_owned();
@@ -179,7 +183,7 @@ fn the_pair_that_the_client_port_accepts_is_copied() {
     });
     let client_pair = client_pair.unwrap();
     let both = ["n1:/tls/peer.key kubernetes-key.pem", "n1:/tls/client.key operator-key.pem"];
-    assert_eq!((keys(&client_pair), client_pair.obstacle), (both.map(Into::into).into(), None));
+    assert_eq!((keys(&client_pair), obstacle(&client_pair)), (both.map(Into::into).into(), None));
 }
 
 #[test]
@@ -193,7 +197,7 @@ fn on_arm64_only_an_etcd_that_needs_its_override_cannot_be_taken_over() {
             facts.installed = is_package.then_some(version);
             facts.queries.running.found_mut().unwrap().version = version;
         });
-        let obstacle = found.unwrap().obstacle.map(|why| why.contains("ETCD_UNSUPPORTED_ARCH"));
+        let obstacle = obstacle(&found.unwrap()).map(|why| why.contains("ETCD_UNSUPPORTED_ARCH"));
         assert_eq!(obstacle, is_refused.then_some(true), "3.{minor}, package: {is_package}");
     }
 }
@@ -211,11 +215,8 @@ fn what_quorate_cannot_manage_is_imported_with_the_reason() {
     for (edit, reason) in cases {
         let found = import(edit).unwrap();
         written(&found);
-        assert!(
-            found.obstacle.as_ref().is_some_and(|why| why.contains(reason)),
-            "{:?}",
-            found.obstacle
-        );
+        let obstacle = obstacle(&found);
+        assert!(obstacle.as_ref().is_some_and(|why| why.contains(reason)), "{obstacle:?}");
     }
 }
 

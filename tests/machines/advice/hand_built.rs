@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, env, fs};
 use super::script::{self, Script};
 
 /// Each shell variable of a case, and its values. The first two have the most.
-const FACTORS: [(&str, &[&str]); 13] = [
+const FACTORS: [(&str, &[&str]); 14] = [
     (
         "STATE",
         &[
@@ -19,6 +19,13 @@ const FACTORS: [(&str, &[&str]); 13] = [
             "dead",
             "reinstalled",
             "twodead",
+            "scheme",
+            "port",
+            "listener",
+            "moved",
+            "misadded",
+            "unready",
+            "nohup",
         ],
     ),
     ("SOURCE", &["release", "package", "usrbin", "opt"]),
@@ -33,13 +40,24 @@ const FACTORS: [(&str, &[&str]); 13] = [
     ("UNIT", &["etc", "vendor"]),
     ("FILE", &["default", "conf"]),
     ("BOOT", &["enabled", "disabled"]),
+    ("NAMES", &["simple", "dotted", "at"]),
 ];
 
-/// A cluster without TLS has no certificates. A cluster of one dies with its machine.
-const IMPOSSIBLE: [Pair; 4] =
-    [["expired", "plain"], ["dead", "one"], ["reinstalled", "one"], ["twodead", "one"]];
+/// A cluster without TLS has no certificates. A cluster of one dies with its machine, and has no
+/// peer to dial it, or to add it again.
+const IMPOSSIBLE: [Pair; 7] = [
+    ["expired", "plain"],
+    ["scheme", "plain"],
+    ["dead", "one"],
+    ["reinstalled", "one"],
+    ["twodead", "one"],
+    ["listener", "one"],
+    ["misadded", "one"],
+];
 /// The gate runs the first case with each pair.
-const IN_GATE: [Pair; 2] = [["expired", "one"], ["unstarted", "one"]];
+const IN_GATE: [Pair; 3] = [["expired", "one"], ["unstarted", "one"], ["scheme", "three"]];
+/// The most answers that a case may need. Three members get their units one after another.
+const MAX_STEPS: usize = 6;
 
 /// One etcd that the user wants to grow: `STATE`, `SOURCE`, `SETTINGS`, `BOOT` and `OTHERS`. The
 /// package can be `untouched`, and its unit `masked`. The other two machines are `unlisted` in the
@@ -66,7 +84,7 @@ pub(crate) fn scripts() -> Vec<Script> {
     let single = SINGLE_MACHINES.iter().map(|[state, source, settings, boot, others]| {
         let case = [
             state, source, settings, "plain", "one", "wizard", "etcd", "usual", "inside",
-            "running", "vendor", "default", boot,
+            "running", "vendor", "default", boot, "simple",
         ];
         script_of(&case, others, false)
     });
@@ -93,7 +111,9 @@ fn script_of(case: &[&'static str], others: &str, in_gate: bool) -> Script {
     };
     parts.extend([read("build.part"), loss.to_owned()]);
     parts.push(format!("until {left}$ if is_member; then has_settled; fi"));
-    parts.extend([opening, "follow.part"].map(read));
+    parts.extend([read(opening), "$ names_cause answer".to_owned()]);
+    parts.extend(vec![read("step.part"); MAX_STEPS]);
+    parts.push("$ is_finished".to_owned());
     parts.push(format!("until {left}$ if is_member; then serves_as_before; fi"));
     let is_paired = others == "unlisted" && !case.contains(&"untouched");
     let name =
@@ -153,16 +173,16 @@ fn has(case: &[&'static str], pair: Pair) -> bool {
 /// Counts the pairs without the generator's own list of them.
 pub(crate) fn the_fewest_hand_built_clusters_cover_every_pair() {
     let cases = cases();
-    assert_eq!(cases.len(), 9 * 4);
+    assert_eq!(cases.len(), 16 * 4);
     assert!(!cases.iter().any(|case| IMPOSSIBLE.iter().any(|pair| has(case, *pair))));
-    assert_eq!(scripts().iter().filter(|script| script.fixture.in_gate).count(), 2);
+    assert_eq!(scripts().iter().filter(|script| script.fixture.in_gate).count(), 3);
 
     for (left, (first, firsts)) in FACTORS.into_iter().enumerate() {
         for (right, (second, seconds)) in FACTORS.into_iter().enumerate().skip(left + 1) {
             let seen: BTreeSet<_> = cases.iter().map(|case| (case[left], case[right])).collect();
             let impossible = match [first, second] {
-                ["STATE", "TLS"] => 1,
-                ["STATE", "SIZE"] => 3,
+                ["STATE", "TLS"] => 2,
+                ["STATE", "SIZE"] => 5,
                 _ => 0,
             };
             assert_eq!(seen.len(), firsts.len() * seconds.len() - impossible, "{first}, {second}");

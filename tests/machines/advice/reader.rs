@@ -150,7 +150,7 @@ impl Reader<'_> {
             Action::Off(node) => lab.power_off(node),
             Action::Screen(action) => {
                 let session = action.perform(self.screen.take(), &self.workplace);
-                self.transcript.push(format!("{action:?}\n{}", session.text()));
+                self.transcript.push(format!("{action:?}\n{}", session.text().trim_end()));
                 self.screen = Some(session);
             }
             Action::Boot => lab.up(),

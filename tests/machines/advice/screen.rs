@@ -1,5 +1,7 @@
 //! A script's `screen` statements: someone who repairs a cluster without leaving the wizard.
 
+use std::fs;
+
 use super::{
     script::{Place, Shell},
     workplace::Workplace,
@@ -15,6 +17,8 @@ use crate::{
 
 /// Longer than any run takes on a busy computer.
 const TIMEOUT_FACTOR: u32 = 9;
+/// The choices that hand someone else's cluster over to quorate.
+const HANDOVERS: [&str; 4] = ["Keep it", "Take over", "Adopt this cluster", "Move to TLS"];
 const KEYS: [(&str, &str); 7] = [
     ("<enter>", ENTER),
     ("<esc>", ESC),
@@ -35,6 +39,7 @@ pub(crate) enum ScreenAction {
     RunPlan,
     Repair { steps: usize },
     SetUp(String),
+    TryOffers(String),
 }
 
 impl ScreenAction {
@@ -48,6 +53,7 @@ impl ScreenAction {
             "choose" => Self::Choose(text),
             "set-up" => Self::SetUp(text),
             "repair" => Self::Repair { steps: text.parse().map_err(|_| "not a number of steps")? },
+            "try-offers" => Self::TryOffers(text),
             "run" => Self::RunPlan,
             _ => return Err(format!("the screen cannot {verb:?}")),
         })
@@ -65,10 +71,15 @@ impl ScreenAction {
             drop(session);
             return open(arguments, place);
         }
+        if let Self::TryOffers(arguments) = self {
+            drop(session);
+            try_offers(&expand(arguments), place);
+            return open("--version", place);
+        }
 
         let mut session = session.expect("an open screen");
         match self {
-            Self::Open(_) => {}
+            Self::Open(_) | Self::TryOffers(_) => {}
             Self::Shows(text) => wait_for_any(&mut session, &[&expand(text)]),
             Self::Lacks(text) => assert!(!shows(&session.text(), text), "{}", session.text()),
             Self::Press(keys) => {
@@ -126,6 +137,26 @@ fn set_up(session: &mut Session, machines: &str) {
     wizard::choose_local_release(session);
     session.press(ENTER);
     wait_for_any(session, &["Try again", "Run all steps"]);
+}
+
+/// Each of the [`HANDOVERS`] that the screen offers has to lead to a plan. The file `offered` names it.
+fn try_offers(arguments: &str, place: &Workplace<'_>) {
+    if arguments.trim().is_empty() {
+        return;
+    }
+    let mut session = open(arguments, place);
+    wait_for_any(&mut session, &["Try again", "←→ menu"]);
+    let screen = session.text();
+    let offered: Vec<_> = HANDOVERS.into_iter().filter(|title| screen.contains(title)).collect();
+    let title = match offered.as_slice() {
+        [] => return,
+        [title] => title,
+        _ => panic!("the screen offers several ways to hand the cluster over:\n{screen}"),
+    };
+
+    fs::write(place.home().join("offered"), &screen).expect("a file in the test's folder");
+    session.pick(if screen.contains("←→ menu") { RIGHT } else { DOWN }, title);
+    wait_for_any(&mut session, &["Run all steps"]);
 }
 
 /// Confirms the plan, and waits until it has worked.

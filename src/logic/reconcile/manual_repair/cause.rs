@@ -160,12 +160,9 @@ impl<'a> Cause<'a> {
             }
             (Some(FindingId::DamagedData | FindingId::MemberForgotItsLog), _) => read_log,
             (_, Some(path)) => ("see what is at that path", format!("namei -l {}", quote(path))),
-            (Some(id), _) if IN_SETTINGS.contains(&id) => match service.settings_files.last() {
-                Some(file) => {
-                    ("correct etcd's settings", format!("${{EDITOR:-vi}} {}", quote(file)))
-                }
-                None => ("correct etcd's settings", format!("systemctl edit --full {unit}")),
-            },
+            (Some(id), _) if IN_SETTINGS.contains(&id) => {
+                ("correct etcd's settings", commands::edit_settings(service))
+            }
             _ => read_log,
         };
         Work::Correct { purpose, command }

@@ -5,7 +5,7 @@ use crate::{
     base::words::{count, list},
     cluster::MemberName,
     logic::{
-        findings::{Diagnosis, Finding, Fix, Key, Values, Variant, found, values, warning},
+        findings::{Diagnosis, Fix, Key, Values, Variant, found, values, warning},
         plan::{ChangeKind, Content, Plan},
         reconcile::{Assessment, Inputs},
         script::{layout::LOCAL_UNIT_PATH, quote},
@@ -63,8 +63,8 @@ pub(in crate::logic::reconcile) fn refusal(
 
 fn with_offers(finding: Diagnosis, attempt: &EarlierAttempt) -> Diagnosis {
     let is_unused = attempt.content().is_unused();
-    let mut finding = match (&attempt.keep, attempt.cluster) {
-        (Ok(keep), _) => {
+    let mut finding = match &attempt.keep {
+        Ok(keep) => {
             let variant = if keep.needs_tls {
                 Variant::EARLIER_ATTEMPT_KEEP_PLAIN
             } else {
@@ -72,14 +72,16 @@ fn with_offers(finding: Diagnosis, attempt: &EarlierAttempt) -> Diagnosis {
             };
             finding.with_variant(variant, values!(cluster = keep.cluster, flags = keep.flags()))
         }
-        (Err(Hindrance::Fault(fault)), _) if !is_unused => {
-            let Finding { headline, cause, remedy, .. } = fault.finding();
-            let values = values!(fault = format!("{headline} {cause}"), steps = remedy);
-            let mut finding = finding.with_variant(Variant::EARLIER_ATTEMPT_REPAIR, values);
-            finding.repair = Some(Box::new(Diagnosis::clone(fault)));
+        Err(Hindrance::Fault(repair)) if !is_unused => {
+            let (fault, steps) = repair.as_part();
             finding
+                .with_variant(
+                    Variant::EARLIER_ATTEMPT_REPAIR,
+                    values!(fault = fault, steps = steps),
+                )
+                .with_repair(Diagnosis::clone(repair))
         }
-        (Err(Hindrance::OtherCertificates { command, expiry }), _) if !is_unused => match expiry {
+        Err(Hindrance::OtherCertificates { command, expiry }) if !is_unused => match expiry {
             Some(expiry) => {
                 let values = values!(fault = expiry.finding().headline, command = command);
                 finding.with_variant(Variant::EARLIER_ATTEMPT_EXPIRED, values)
@@ -88,14 +90,11 @@ fn with_offers(finding: Diagnosis, attempt: &EarlierAttempt) -> Diagnosis {
                 finding.with_variant(Variant::EARLIER_ATTEMPT_IMPORT, values!(command = command))
             }
         },
-        (Err(Hindrance::Outsiders { members, others }), _) if !is_unused => {
+        Err(Hindrance::Outsiders { members, others }) if !is_unused => {
             let values = values!(members = list(members), others = list(others));
             finding.with_variant(Variant::EARLIER_ATTEMPT_OUTSIDERS, values)
         }
-        (Err(Hindrance::Other), Some(cluster)) if !is_unused => {
-            finding.with_variant(Variant::EARLIER_ATTEMPT_ADOPT, values!(cluster = cluster))
-        }
-        (Err(_), _) => finding,
+        Err(_) => finding,
     };
 
     let nodes = attempt.parts.iter().map(|part| part.name.clone()).collect();
@@ -119,7 +118,7 @@ fn describe_hindrance(hindrance: &Hindrance) -> Option<String> {
         Hindrance::Outsiders { .. }
         | Hindrance::Fault(_)
         | Hindrance::OtherCertificates { .. }
-        | Hindrance::Other => {
+        | Hindrance::NoCluster => {
             return None;
         }
     };
@@ -208,7 +207,11 @@ fn starters_of_node(facts: &Facts, part: Option<&Part>) -> Vec<Starter> {
     starters
 }
 
-fn starter_finding(name: &MemberName, starter: &Starter, stops: bool) -> Diagnosis {
+pub(in crate::logic::reconcile) fn starter_finding(
+    name: &MemberName,
+    starter: &Starter,
+    stops: bool,
+) -> Diagnosis {
     match starter {
         Starter::Command { path, first, last } => {
             let lines = if first == last { first.to_string() } else { format!("{first},{last}") };

@@ -1,6 +1,4 @@
-//! Asks the planner whether one run can turn an earlier attempt into the file's cluster.
-
-use std::sync::Arc;
+//! The run that turns an earlier attempt into the file's cluster, if there is one.
 
 use itertools::{
     Either::{Left, Right},
@@ -14,15 +12,15 @@ use crate::{
         file::etcd::{is_absolute_path, unsafe_path_char},
     },
     logic::{
-        findings::{Diagnosis, Keep, KeptSettings, KeptVersion, Key},
+        findings::{Diagnosis, Keep, KeptSettings, KeptVersion},
         reconcile::{
-            self, Assessment, Inputs,
+            Inputs,
             existing::serving_member,
-            manual_repair::{self, UnmanagedNodes, has_expired},
-            obstacle,
+            handover,
+            manual_repair::{UnmanagedNodes, has_expired},
         },
         script::quote,
-        steps::{Request, SurveyedNode},
+        steps::SurveyedNode,
         survey::Facts,
     },
 };
@@ -34,7 +32,7 @@ const HIDDEN_FOLDERS: [&str; 5] = ["/home", "/root", "/run", "/tmp", "/var/tmp"]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Hindrance {
     NoQuorum,
-    /// The owner has to repair this fault first.
+    /// The owner has to correct this first.
     Fault(Box<Diagnosis>),
     /// The cluster file has other certificates than the members, so only this command, an import,
     /// keeps their clients.
@@ -50,8 +48,8 @@ pub(super) enum Hindrance {
         members: Vec<MemberName>,
         others: Vec<MemberName>,
     },
-    /// A run with `--adopt` gives the reason.
-    Other,
+    /// The nodes have no cluster in common.
+    NoCluster,
 }
 
 pub(super) fn offer(
@@ -59,11 +57,10 @@ pub(super) fn offer(
     surveys: &Surveys,
     cluster: Option<ClusterId>,
 ) -> Result<Keep, Hindrance> {
-    let unmanaged = UnmanagedNodes::of(surveys);
-    if let Some(fault) = unmanaged.repair().or_else(|| manual_repair::masked_unit(surveys)) {
+    if let Some(fault) = handover::fault(surveys) {
         return Err(Hindrance::Fault(fault.into()));
     }
-    let expiry = unmanaged.expiry().map(Box::new);
+    let expiry = UnmanagedNodes::of(surveys).expiry().map(Box::new);
     let needs_import = |member: &&Member| {
         let facts = surveys.get(&member.name).map(|node| &node.facts);
         facts.is_some_and(|facts| has_expired(facts) || would_lose_clients(facts))
@@ -73,15 +70,7 @@ pub(super) fn offer(
         return Err(Hindrance::OtherCertificates { command, expiry });
     }
 
-    let cluster = cluster.ok_or_else(|| minority(surveys).unwrap_or(Hindrance::Other))?;
-    let serving = serving_member(surveys, cluster).ok_or(Hindrance::NoQuorum)?;
-    for member in &inputs.cluster.members {
-        let facts = &surveys.get(&member.name).ok_or(Hindrance::Other)?.facts;
-        if obstacle::clause(member, facts).is_some() {
-            return Err(Hindrance::Other);
-        }
-    }
-
+    let cluster = cluster.ok_or_else(|| minority(surveys).unwrap_or(Hindrance::NoCluster))?;
     let is_member = |node: &SurveyedNode| node.facts.owner().is_some_and(|(_, id)| id == cluster);
     let members = || surveys.iter().filter(|(_, node)| is_member(node));
     let keep = Keep {
@@ -93,13 +82,20 @@ pub(super) fn offer(
             data_dir: data_dir_to_keep(inputs.cluster, members().map(|(_, node)| &node.facts)),
         },
     };
-    if can_work(inputs, surveys, &keep) {
-        return Ok(keep);
+    // Only running members show their version and their settings.
+    if members().all(|(_, node)| node.facts.process.is_none()) {
+        return Err(Hindrance::NoQuorum);
     }
 
+    let serving = serving_member(surveys, cluster);
+    let Some(hindrance) = handover::hindrance(inputs, surveys, keep.clone().into()) else {
+        return serving.map(|_| keep).ok_or(Hindrance::NoQuorum);
+    };
     let mut others = surveys.iter().filter(|(_, node)| !is_member(node));
-    let (name, _) =
-        others.find(|(_, node)| node.facts.owner().is_some()).ok_or(Hindrance::Other)?;
+    let with_data = others.find(|(_, node)| node.facts.owner().is_some());
+    let Some((serving, (name, _))) = serving.zip(with_data) else {
+        return Err(Hindrance::Fault(hindrance.into()));
+    };
     let address = inputs
         .cluster
         .members
@@ -160,29 +156,6 @@ fn import_command(cluster: &Cluster, member: &Member) -> String {
         words.extend(file.map(|file| format!("{flag} {}", quote(&file.to_string_lossy()))));
     }
     words.join(" ") + " --copy-keys"
-}
-
-fn can_work(inputs: Inputs<'_>, surveys: &Surveys, keep: &Keep) -> bool {
-    let request = Arc::new(Request::from(keep.clone()));
-    let mut surveys = surveys.clone();
-    for node in surveys.values_mut() {
-        node.inputs.request = Arc::clone(&request);
-        if let Some(version) = keep.settings.version {
-            Arc::make_mut(&mut node.inputs.etcd).version = version.release();
-        }
-    }
-
-    let inputs = Inputs { request: &request, ..inputs };
-    let assessment = Assessment::as_found(inputs, &mut surveys);
-    let plan = assessment.plan();
-    let findings = reconcile::findings(inputs, &assessment, &surveys, &plan, true);
-    let prevents_keeping = |finding: &Diagnosis| {
-        // The same page reports the starters, and starting over has to wait for them too.
-        finding.is_blocker()
-            && !finding.is(Key::ETCD_STARTER)
-            && !(finding.is(Key::OTHER_DATA_DIR) && keep.settings.data_dir.is_some())
-    };
-    plan.blocker.is_none() && !findings.iter().any(prevents_keeping)
 }
 
 /// The members' common data directory, if quorate's unit can use it. A takeover moves the data out

@@ -6,7 +6,7 @@ use crate::{
     logic::{
         findings::{Diagnosis, FindingId, Key, found, values},
         plan::{ChangeKind, Scope},
-        reconcile::manual_repair::UnmanagedNodes,
+        reconcile::{handover, manual_repair::UnmanagedNodes},
         script::layout::{CA, CERT, KEY, STATE_DIR},
         steps::SurveyedNode,
     },
@@ -39,14 +39,15 @@ pub(super) fn finding(config: &RunConfig, overview: &Overview) -> Option<Diagnos
         if plan.has(ChangeKind::Defragment) && surveys.values().all(has_tools_and_certificates) {
             return None;
         }
-        return unmanaged
-            .repair()
+        return handover::fault(surveys)
             .or_else(|| unmanaged.defragmentation(assessment.request.compact));
     }
 
-    // A user whose own unit no longer works can still hand the members over as they are.
+    // A user whose own unit no longer works can still hand the members over as they are. That does
+    // not help a member which its peers dial at another URL.
+    let fault = handover::fault(surveys)?;
     let has_chosen = !consents.move_aside.is_empty() || plan.has(ChangeKind::Restore);
-    if has_chosen && plan.blocker.is_none() { None } else { unmanaged.repair() }
+    (!has_chosen || plan.blocker.is_some() || fault.is(Key::REPAIR_FIRST_LISTED)).then_some(fault)
 }
 
 /// Finds nodes on which a cluster without TLS was built by hand, after one of quorate's.

@@ -88,7 +88,9 @@ fn parse(output: &str) -> Answer<Service> {
 
 fn read_database(host: &mut dyn Host, facts: &Facts, service: &mut Service) {
     if service.data.is_some() && !facts.has_quorum() {
-        service.stored_members = database::members(host, Path::new(&service.data_dir));
+        let data_dir = Path::new(&service.data_dir);
+        service.stored_members = database::members(host, data_dir);
+        service.has_authentication = database::authentication(host, data_dir).map(|it| it.is_on);
     }
     if service.data.is_some() && facts.process.is_none() {
         service.data_version = database::version(host, Path::new(&service.data_dir));

@@ -27,14 +27,14 @@ copy_certificates() (
   cd .cfssl || exit
   dates='' both='"server auth","client auth"'
   [ "$1" = valid ] || dates="\"not_before\":\"$(date -uIs -d '-366 days')\",\"not_after\":\"$(date -uIs -d '-1 day')\","
-  hosts=$(for n in $MEMBERS; do address "$n"; done | paste -sd ,),127.0.0.1,localhost
+  hosts=$(for n in $MEMBERS; do address "$n"; done | paste -sd ,),$NET.131,127.0.0.1,localhost
 
   issue client client '"client auth"' '' ''
   if [ "$TLS" = shared ]; then issue etcd etcd "$both" "$hosts" "$dates"; else issue server server '"server auth"' "$hosts" "$dates"; fi
   for n in $MEMBERS; do
     set -- etcd.pem etcd-key.pem
     if [ "$TLS" = profiles ]; then
-      issue peer "icc-etcd-$n" "$both" "$(address "$n"),icc-etcd-$n" "$dates"
+      issue peer "icc-etcd-$n" "$both" "$(address "$n"),$NET.131,icc-etcd-$n" "$dates"
       set -- server.pem server-key.pem peer.pem peer-key.pem
     fi
     tar -c ca.pem client.pem client-key.pem "$@" |
@@ -82,7 +82,7 @@ advised_commands() {
     for (i = 1; i < NF; i += 2) {
       named = ""
       sub(/.*\. /, "", $i)
-      for (n = 1; n <= 3; n++) if (index($i, "icc-etcd-" n) || index($i, net "." (31 + n))) named = named " " n
+      for (n = 1; n <= 3; n++) if (index($i, "icc-etcd-" n) || $i ~ net "." (31 + n)) named = named " " n
       if (named != "") nodes = named
       if ($(i + 1) ~ / /) print (nodes == "" ? 1 : nodes) ":" $(i + 1)
     }
@@ -97,9 +97,24 @@ delete_lost_entries() {
   done
 }
 
-# Follows the advice of the last answer. After commands on the machines, the owner asks again.
+# The arguments that open the newest folder on the screen, as its owner would.
+screen_arguments() {
+  ! is_finished || return 0
+  # shellcheck disable=SC2012 # the names are plain.
+  folder=$(ls -t ./*/cluster.toml 2>/dev/null | head -n 1 | cut -d / -f 2)
+  [ -n "$folder" ] || return 0
+  if [ -e "$folder/cluster.lock" ]; then echo "$folder"; else echo "up $folder"; fi
+}
+
+# Follows the advice of the last answer. If the screen has offered to hand the cluster over, no repair may be left.
 step() {
   ! is_finished || return 0
+  follow_advice
+  [ ! -e offered ] || ! grep -qv ':quorate ' commands || { echo "the screen has offered: $(cat offered)" && return 1; }
+}
+
+# After commands on the machines, the owner asks again.
+follow_advice() {
   text=$(advice)
   case $text in *'first delete icc-etcd-2 and icc-etcd-3 from the cluster file'*)
     for FOLDER in */; do [ ! -e "$FOLDER/cluster.toml" ] || { remove_member 2 && remove_member 3; }; done
@@ -120,7 +135,7 @@ step() {
     esac
   done <commands
   ! tail -n 1 commands | grep -q ':quorate ' || return 0
-  for n in $MEMBERS; do on "$n" "timeout 60 sh -c 'until systemctl is-active -q etcd; do sleep 1; done'"; done
+  for n in $MEMBERS; do on "$n" "timeout 60 sh -c 'until systemctl is-active -q etcd etcd-own || [ $STATE = nohup ]; do sleep 1; done'"; done
   ask "$(cat question)"
 }
 
@@ -138,8 +153,15 @@ names_cause() {
     full) grep -q 'is full' "$1" ;;
     wiped) [ "$SIZE-$OPENING" = one-wizard ] || grep -qE 'no data|lost its data' "$1" ;;
     unstarted) grep -q 'never started' "$1" ;;
-    dead | reinstalled) grep -q 'connect to etcd on icc-etcd-3' "$1" ;;
+    dead | reinstalled) grep -q "connect to etcd on \(icc-etcd-3\|etcd.$N3\)" "$1" ;;
     twodead) grep -q 'has no quorum' "$1" ;;
     stopped) grep -q stopped "$1" ;;
+    scheme) grep -q "list has http://$N1:2380 .* say https://$N1:2380" "$1" ;;
+    port) grep -q 'list has .*:2380 .* say .*:2390' "$1" ;;
+    listener) grep -q "list has .*//$N3:2380 .* listens on .*//127.0.0.1:2380" "$1" ;;
+    moved) grep -q "$NET.131.*$N1" "$1" ;;
+    misadded) grep -q "as .*//$NET.43:2380, but .*//$N3:2380" "$1" ;;
+    unready) grep -q 'never becomes ready' "$1" ;;
+    nohup) grep -qE 'etcd-own.service|quorate import' "$1" ;;
   esac
 }

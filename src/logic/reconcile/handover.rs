@@ -1,0 +1,101 @@
+//! The one test of whether quorate can get someone else's cluster under its management. *Keep it*,
+//! *Adopt* and the takeover are offered only if it finds no hindrance, and an import reports it too.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use super::{
+    Assessment, Inputs, findings,
+    manual_repair::{self, UnmanagedNodes},
+    obstacle, reason,
+};
+use crate::{
+    base::words::list,
+    cluster::{Member, MemberName},
+    logic::{
+        findings::{Diagnosis, Key, found, values},
+        plan::{ChangeKind, Plan},
+        steps::{Request, SurveyedNode},
+        survey::Facts,
+    },
+};
+
+type Surveys = BTreeMap<MemberName, SurveyedNode>;
+
+/// The first thing that has to change before a run with `request` can succeed.
+pub(super) fn hindrance(
+    inputs: Inputs<'_>,
+    surveys: &Surveys,
+    request: Request,
+) -> Option<Diagnosis> {
+    let adopted = request.consents.adopt;
+    let hindrance = fault(surveys).or_else(|| trial(inputs, surveys.clone(), request))?;
+    Some(hindrance.for_adopted(adopted))
+}
+
+/// The fault that the owner has to repair first. quorate repairs the members that it manages.
+pub fn fault(surveys: &Surveys) -> Option<Diagnosis> {
+    let is_managed = |node: &SurveyedNode| node.facts.was_set_up() && !node.facts.is_foreign();
+    if surveys.values().any(is_managed) {
+        return None;
+    }
+    UnmanagedNodes::of(surveys).repair().or_else(|| manual_repair::masked_unit(surveys))
+}
+
+/// Why quorate can make no change at all to these members. Other findings would advise changes
+/// which serve no purpose, or harm the cluster.
+pub fn obstacles<'a>(members: impl Iterator<Item = (&'a Member, &'a Facts)>) -> Vec<Diagnosis> {
+    members.filter_map(|(member, facts)| obstacle::finding(member, facts)).collect()
+}
+
+/// Plans the run, and returns what it would be refused for, or would end with.
+fn trial(inputs: Inputs<'_>, mut surveys: Surveys, request: Request) -> Option<Diagnosis> {
+    let request = Arc::new(request);
+    let kept = &request.consents.kept;
+    for (name, node) in &mut surveys {
+        node.inputs.request = Arc::clone(&request);
+        node.inputs.may_move_aside |= request.consents.move_aside.contains(name);
+        if let Some(version) = kept.version {
+            Arc::make_mut(&mut node.inputs.etcd).version = version.release();
+        }
+    }
+
+    let inputs = Inputs { request: &request, ..inputs };
+    let assessment = Assessment::as_found(inputs, &mut surveys);
+    let existing = assessment.existing.as_ref()?;
+    let members = inputs.cluster.members.iter().filter_map(|member| {
+        let facts = &surveys.get(&member.name)?.facts;
+        facts.owner().is_some_and(|(_, id)| id == existing.id).then_some((member, facts))
+    });
+    if let Some(obstacle) = obstacles(members).into_iter().next() {
+        return Some(obstacle);
+    }
+
+    let plan = assessment.plan();
+    let is_hindrance = |finding: &Diagnosis| {
+        // The same page reports the starters, and starting over has to wait for them too.
+        finding.is_blocker()
+            && !finding.is(Key::ETCD_STARTER)
+            && !(finding.is(Key::OTHER_DATA_DIR) && kept.data_dir.is_some())
+    };
+    running_apart(&surveys, &plan)
+        .or_else(|| {
+            findings(inputs, &assessment, &surveys, &plan, true).into_iter().find(is_hindrance)
+        })
+        .or_else(|| Some(reason(inputs, &assessment, &surveys, plan.blocker?, None)))
+}
+
+/// Members that run without a quorum, for a reason that the plan does not remove. The planner
+/// would restart them, because it trusts only settings of its own.
+fn running_apart(surveys: &Surveys, plan: &Plan) -> Option<Diagnosis> {
+    let reconnects = [ChangeKind::OpenFirewall, ChangeKind::RenewInPlace, ChangeKind::FinishJoin];
+    if surveys.values().any(|node| node.facts.has_quorum())
+        || reconnects.into_iter().any(|kind| plan.has(kind))
+    {
+        return None;
+    }
+
+    let runs = |facts: &Facts| facts.process.is_some() && facts.is_foreign();
+    let running = surveys.iter().filter(|(_, node)| runs(&node.facts));
+    let nodes: Vec<_> = running.map(|(name, _)| name).collect();
+    (nodes.len() > 1).then(|| found(Key::REPAIR_FIRST_APART, None, values!(nodes = list(&nodes))))
+}
