@@ -145,19 +145,44 @@ mod tests {
     }
 
     #[test]
-    fn only_a_pod_whose_command_is_etcd_starts_one() {
-        let dir = tempfile::tempdir().unwrap();
-        for (file, command) in [
-            ("etcd.yaml", "    - etcd\n    - --name=a"),
-            ("store.yaml", "    command: [\"/usr/local/bin/etcd\", \"--name=a\"]"),
-            ("api.yaml", "    - kube-apiserver\n    - --etcd-cafile=/etc/etcd\n    name: etcd"),
+    fn only_a_pod_whose_program_is_etcd_starts_one() {
+        let is_named = |manifest: &str| {
+            let dir = tempfile::tempdir().unwrap();
+            fs::write(dir.path().join("pod.yaml"), manifest).unwrap();
+            let script = format!("{FUNCTIONS}find_static_pods missing *.yaml");
+            let output = node_shell().args(["-c", &script]).current_dir(&dir).output().unwrap();
+            assert_eq!(String::from_utf8_lossy(&output.stderr), "");
+            output.stdout == b"starter pod pod.yaml\n"
+        };
+        for manifest in [
+            "  - command:\n    - etcd\n    - --name=a",
+            "  - command:\r\n    # The store.\r\n    - /opt/etcd/etcd # 3.5\r\n",
+            "  - command: [etcd]",
+            "    command: [\"/usr/local/bin/etcd\", \"--name=a\"]",
+            "  - command: [nice, 'etcd', '--data-dir=/srv']",
+            "  - command: [/bin/sh, -c]\n    args:\n    - |\n      etcd $FLAGS",
+            "  - command:\n    - sh\n    - -ec\n    - . /etc/env; exec /usr/bin/etcd-3.5.1 $FLAGS",
+            r#"{"spec":{"containers":[{"name":"a","command":["etcd"]}]}}"#,
+            "  - image: registry.k8s.io/etcd:3.5.21-0\n    args: [--name=a]",
+            "  - image: \"registry.example:5000/coreos/etcd@sha256:00\"",
         ] {
-            fs::write(dir.path().join(file), command).unwrap();
+            assert!(is_named(manifest), "{manifest}");
         }
-        let script = format!("{FUNCTIONS}find_static_pods missing *.yaml");
-        let output = node_shell().args(["-c", &script]).current_dir(&dir).output().unwrap();
-        let report = String::from_utf8(output.stdout).unwrap();
-        assert_eq!(report, "starter pod etcd.yaml\nstarter pod store.yaml\n");
+
+        let api_server = "spec:\n  containers:\n  - command:\n    - kube-apiserver\n    \
+            - --etcd-servers=https://etcd:2379\n    - --etcd-prefix=/etcd\n    \
+            - --advertise-address=192.0.2.1\n    - --etcd-cafile=/etc/etcd/ca.crt\n    \
+            image: registry.k8s.io/kube-apiserver:v1.33.0\n    volumeMounts:\n    \
+            - mountPath: /etc/etcd\n      name: etcd\n  hostAliases:\n  - hostnames:\n    - etcd\n";
+        for manifest in [
+            api_server,
+            "  - command: [kube-apiserver, --storage-backend, etcd3, --advertise-address, a]",
+            "  - command: [etcdctl, defrag]\n    image: registry.k8s.io/etcd:3.5.21-0",
+            "  - image: example.org/etcd-backup:1\n    name: etcd",
+            "  # - command: [etcd]",
+        ] {
+            assert!(!is_named(manifest), "{manifest}");
+        }
     }
 
     #[test]

@@ -45,10 +45,18 @@ find_starters() (
     done
 )
 
-# find_static_pods FILE…: prints the manifests that have etcd as their command.
+# find_static_pods FILE…: prints the manifests that have etcd as their program. It reads only their words, which are
+# the same in JSON and in each style of YAML. An API server's manifest mentions etcd too, in flags, paths and names.
 find_static_pods() {
-  grep -lsE "^[[:space:]]*(-|command:[[:space:]]*\[)[[:space:]]*[\"']?([^[:space:]=]*/bin/)?etcd[\"']?[[:space:]]*(\$|[],])" "$@" </dev/null |
-    sed 's/^/starter pod /'
+  as_command="(command :|args :|sh -[a-z]*c|exec) ([^ =]*/)?$etcd_program "
+  with_flags="[ /]$etcd_program --?(name|data-dir|config-file|listen-(client|peer)|initial-|advertise-client)"
+  for manifest; do
+    [ -f "$manifest" ] || continue
+    words=$(sed -E 's/(^|\s)#.*//; s/(^|\s)((-|[|>][-+]?)(\s+|$))+/ /g; s/[][{},;\\"'\'']/ /g; s/:/ : /g; s/$/ /' "$manifest" | tr -s '[:space:]' ' ')
+    # Without a command, the image chooses the program.
+    case " $words" in *" command : "*) as_image=$as_command ;; *) as_image="image : ([^ ]+ : [0-9]+)?([^ ]*/)?etcd[ @]" ;; esac
+    ! printf '%s\n' "$words" | grep -qE -e "$as_command" -e "$with_flags" -e "$as_image" || echo "starter pod $manifest"
+  done
 }
 
 # find_dependents UNIT: prints the units that stop with etcd's UNIT, or start it although it is disabled.
