@@ -38,6 +38,7 @@ use crate::{
             observation::{Leadership, NodeSeen},
             obstacles::LocalUnit,
             process::Process,
+            route::may_be_rejection,
             service::HiddenData,
             starter::Starter,
             tools,
@@ -298,7 +299,7 @@ fn blocked_peers_finding(node: &NodeContext<'_>, peers: &str) -> Diagnosis {
     }
 
     match &node.facts.peer_error {
-        Some(error) if error != "no route to host" => {
+        Some(error) if node.facts.blocks_own_connections || !may_be_rejection(error) => {
             peer_finding(node, Key::PEER_PORT_BLOCKED_FAILED, values!(peers = peers, error = error))
         }
         _ => peer_finding(node, Key::PEER_PORT_BLOCKED_REJECTED, values!(peers = peers)),

@@ -73,6 +73,8 @@ pub struct Facts {
     pub peer_ports: BTreeMap<IpAddr, PortState>,
     /// The error of a connection in [`Self::peer_ports`] that is [`PortState::Unreachable`].
     pub peer_error: Option<String>,
+    /// Whether a route or a rule of this node causes such an error.
+    pub blocks_own_connections: bool,
     /// The routes to the peers whose port does not answer.
     pub routes: BTreeMap<IpAddr, Route>,
     /// `None`: neither firewalld nor ufw is on, starts at boot, or has rules of quorate's.
@@ -350,6 +352,7 @@ impl Facts {
             }
             ("reach", [to, result, error @ ..]) => self.add_peer_port(to, result, error),
             ("route", _) => self.routes.extend(Route::parse(rest)),
+            ("blocked-here", _) => self.blocks_own_connections = true,
             ("bootlink", _) => self.has_boot_link = true,
             ("lists", _) => self.has_apt_lists = true,
             ("nobundle", _) => self.lacks_ca_bundle = true,

@@ -2,8 +2,16 @@
 
 use std::net::IpAddr;
 
-/// Defines the shell function `route OWN_ADDRESS PEER`, whose line [`Route::parse`] reads.
+/// Defines the shell function `route OWN_ADDRESS PEER`, whose line [`Route::parse`] reads, and
+/// `is_blocked_here PEER PORT`.
 pub const FUNCTION: &str = include_str!("route.sh");
+
+/// Whether a firewall's REJECT can cause this error of connect(2), in lower case. Each `reject-with`
+/// has its own; "connection refused" also means a closed port, and does not count.
+pub fn may_be_rejection(error: &str) -> bool {
+    ["no route to host", "network is unreachable", "protocol not available", "permission denied"]
+        .contains(&error)
+}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Route {

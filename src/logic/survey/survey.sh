@@ -50,6 +50,7 @@ if [ "$state" != active ] || [ -n "$firewall$has_other_source" ] || ! profile_is
     for to in $peers; do
       case $say in *"reach $to "*) ;; *) echo "reach $to timeout" ;; esac
       case $say in *"reach $to open"* | *"reach $to refused"*) ;; *) route "$own_address" "$to" ;; esac
+      case $say in *"reach $to unreachable"*) ! is_blocked_here "$to" 2380 || echo blocked-here ;; esac
     done
   ) &
 fi

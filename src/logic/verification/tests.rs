@@ -235,6 +235,7 @@ fn every_path_fault_has_a_finding() {
     let faults = [
         PathFault::Refused(2380),
         PathFault::Unopened(2380, "no route to host".to_owned()),
+        PathFault::Rejected(2380, "no route to host".to_owned()),
         PathFault::Timeout(2380),
         PathFault::LargePackets(2380),
         PathFault::Other("bad certificate".to_owned()),

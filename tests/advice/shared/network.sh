@@ -22,10 +22,10 @@ reaches() {
     "$1" "$(address "$2")" "${3:-2379}" 2>&1
 }
 
-# filter RULE: replaces the rule for the incoming packets of a machine, in whose network it has to run.
+# filter RULE [output]: replaces the rule for the incoming, or the outgoing, packets of a machine, in whose network it has to run.
 filter() {
   nft "add table inet site; delete table inet site
-    table inet site { chain input { type filter hook input priority 0; $1; }; }"
+    table inet site { chain ${2:-input} { type filter hook ${2:-input} priority 0; $1; }; }"
 }
 
 # Gives quorate a known_hosts of its own, because the test logs in with the lab's.

@@ -16,8 +16,9 @@ pub enum PathFault {
     Timeout(u16),
     /// Small packets get through, large ones do not.
     LargePackets(u16),
-    /// The connection failed with another error of the operating system, such as "no route to
-    /// host".
+    /// Another machine has answered with an ICMP error, such as "no route to host".
+    Rejected(u16, String),
+    /// The connecting node's own routes or rules have caused this error, or its lack of resources.
     Unopened(u16, String),
     /// Any other error, as a lowercase clause.
     Other(String),
@@ -30,6 +31,7 @@ impl PathFault {
             Self::Refused(port) => (Variant::PATH_REFUSED, port),
             Self::Timeout(port) => (Variant::PATH_TIMEOUT, port),
             Self::LargePackets(port) => (Variant::PATH_MTU, port),
+            Self::Rejected(port, _) => (Variant::PATH_REJECTED, port),
             Self::Unopened(port, _) => (Variant::PATH_UNOPENED, port),
             Self::Other(_) => return finding,
         };
@@ -45,6 +47,7 @@ impl fmt::Display for PathFault {
             Self::LargePackets(port) => {
                 write!(f, "on port {port}, small packets get through, large ones do not")
             }
+            Self::Rejected(port, error) => write!(f, "connection rejected on port {port}: {error}"),
             Self::Unopened(port, error) => write!(f, "port {port} cannot be opened: {error}"),
             Self::Other(text) => f.write_str(text),
         }

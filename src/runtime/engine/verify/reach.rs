@@ -19,6 +19,7 @@ use crate::{
             endpoint::Port,
             observation::PathSeen,
             response::{DataHash, HashKvResponse},
+            route,
         },
     },
     runtime::{
@@ -219,16 +220,26 @@ fn connection_fault(host: &mut dyn Host, to: SocketAddr) -> Result<PathFault, Ho
     let ip = to.ip();
     let port = to.port();
     let seconds = TIMEOUT.as_secs();
-    let script =
+    let connect =
         format!("LC_ALL=C timeout {seconds} bash -c 'exec 3<>/dev/tcp/{ip}/{port}' 2>&1\n");
-    let output = run_all(host, &[&script])?.pop();
-
+    let output = run_all(host, &[&connect])?.pop();
+    if output.as_ref().is_some_and(|output| output.status == TIMED_OUT) {
+        return Ok(PathFault::Timeout(port));
+    }
     let error =
         output.as_ref().and_then(|output| output.stdout.lines().next()?.split_once("connect: "));
-    Ok(match error.map(|(_, error)| error.to_lowercase()) {
-        Some(error) if error != "connection refused" => PathFault::Unopened(port, error),
-        _ if output.is_some_and(|output| output.status == TIMED_OUT) => PathFault::Timeout(port),
-        _ => PathFault::Refused(port),
+    let Some(error) = error.map(|(_, error)| error.to_lowercase()) else {
+        return Ok(PathFault::Refused(port));
+    };
+
+    let locate = format!("{}is_blocked_here {ip} {port}\n", route::FUNCTION);
+    let is_local = run_all(host, &[&locate])?.pop().is_some_and(|output| output.status == 0);
+    Ok(if !is_local && error == "connection refused" {
+        PathFault::Refused(port)
+    } else if !is_local && route::may_be_rejection(&error) {
+        PathFault::Rejected(port, error)
+    } else {
+        PathFault::Unopened(port, error)
     })
 }
 
