@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     base::words::{count, number},
-    cluster::{Cluster, Member, backup::hide_after},
+    cluster::{Cluster, ClusterName, Member, backup::hide_after},
     logic::findings::{Diagnosis, Finding},
     runtime::{
         engine::{Connector, connector::ssh::SshConnector, status::StatusReader},
@@ -76,11 +76,16 @@ impl PendingImport {
         cancel: &Cancel,
     ) -> Result<Self> {
         let dir = dir.canonicalize().or_else(|_| path::absolute(dir))?;
-        let name = dir.file_name().unwrap_or_default().to_string_lossy();
+        let file = dir.join(CLUSTER_FILE);
+        let is_taken = |name: &ClusterName| {
+            known::file_of(name.as_str()).is_some_and(|other| other != file && other.exists())
+        };
+        let name =
+            ClusterName::derive(&dir.file_name().unwrap_or_default().to_string_lossy(), is_taken);
         let ssh = ssh.for_another_cluster();
-        let found = import::discover(&ssh, entry, &name, cancel)?;
+        let found = import::discover(&ssh, entry, name, cancel)?;
         let ssh = ssh.with_login(entry.login.clone()).with_jump(found.cluster.jump.clone());
-        Ok(Self { found, file: dir.join(CLUSTER_FILE), ssh })
+        Ok(Self { found, file, ssh })
     }
 
     /// The connector that has the login for this cluster's etcd.

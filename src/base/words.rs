@@ -1,5 +1,7 @@
 //! Helpers for formatting numbers and words in sentences.
 
+use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
+
 /// Spells out numbers up to ten (`five`), and uses digits for larger ones.
 #[must_use]
 pub fn number(n: usize) -> String {
@@ -36,6 +38,27 @@ pub(crate) fn capitalize(text: &str) -> String {
 /// A count in digits with its noun: `1 member`, `5 members`.
 pub(crate) fn count(n: usize, noun: &str) -> String {
     format!("{n} {noun}{}", if n == 1 { "" } else { "s" })
+}
+
+/// `name` in lower case, with each Latin letter in ASCII.
+pub(crate) fn without_accents(name: &str) -> String {
+    let mut plain = String::new();
+    for letter in name.to_lowercase().nfd().filter(|c| !is_combining_mark(*c)) {
+        // Unicode does not decompose these.
+        match letter {
+            'ß' => plain.push_str("ss"),
+            'æ' => plain.push_str("ae"),
+            'œ' => plain.push_str("oe"),
+            'þ' => plain.push_str("th"),
+            'đ' | 'ð' => plain.push('d'),
+            'ħ' => plain.push('h'),
+            'ı' => plain.push('i'),
+            'ł' => plain.push('l'),
+            'ø' => plain.push('o'),
+            _ => plain.push(letter),
+        }
+    }
+    plain
 }
 
 #[cfg(test)]

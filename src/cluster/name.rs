@@ -1,9 +1,12 @@
 //! Validated member names, cluster names and cluster tokens.
 
+mod derive;
+
 use std::{fmt, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
+pub use self::derive::{GivenName, distinct_names, short_name};
 use super::character;
 
 /// A DNS label: 1 to 63 of `a-z`, `0-9` and `-`, with no `-` at either end (RFC 1123, 2.1).

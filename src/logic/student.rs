@@ -5,9 +5,12 @@ use std::{fmt, str::FromStr};
 
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
-use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
+use unicode_normalization::UnicodeNormalization;
 
-use crate::cluster::{Digest, Token};
+use crate::{
+    base::words::without_accents,
+    cluster::{Digest, Token},
+};
 
 const MAX_NAME_CHARS: usize = 60;
 
@@ -41,27 +44,6 @@ impl Student {
         *token == self.token
             || spellings.iter().any(|name| token_text(name, name) == token.as_str())
     }
-}
-
-/// `name` in lower case, with each Latin letter in ASCII.
-pub fn without_accents(name: &str) -> String {
-    let mut plain = String::new();
-    for letter in name.to_lowercase().nfd().filter(|c| !is_combining_mark(*c)) {
-        // Unicode does not decompose these.
-        match letter {
-            'ß' => plain.push_str("ss"),
-            'æ' => plain.push_str("ae"),
-            'œ' => plain.push_str("oe"),
-            'þ' => plain.push_str("th"),
-            'đ' | 'ð' => plain.push('d'),
-            'ħ' => plain.push('h'),
-            'ı' => plain.push('i'),
-            'ł' => plain.push('l'),
-            'ø' => plain.push('o'),
-            _ => plain.push(letter),
-        }
-    }
-    plain
 }
 
 /// The ASCII words of `readable`, and the digest of `hashed`.

@@ -13,6 +13,7 @@ pub mod gateway_user;
 pub mod inspect;
 pub mod interface;
 pub mod journal;
+pub mod listed_name;
 pub mod listener;
 pub mod local_etcd;
 pub mod member_answer;

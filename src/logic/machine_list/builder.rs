@@ -6,7 +6,7 @@ use itertools::Itertools;
 
 use super::{
     Entry, MAX_MACHINES, MachineList, SshTarget,
-    machine::{short_name, to_label},
+    machine::{numbered_names, short_name},
     vocabulary,
     words::{self, is_ipv6, parse_ip},
 };
@@ -125,24 +125,27 @@ impl ListBuilder {
         MachineList { entries: self.rows.iter().map(entry).collect(), notes: self.notes }
     }
 
-    /// Rewrites the names if several are invalid (as in `ETCD_1`), or if all rows have the same
-    /// name. A single invalid name is more likely a typo, and is left for its row to report.
+    /// Rewrites the names if several are invalid (as in `ETCD_1`), if all rows have the same
+    /// name, or if different domain names have the same host. A single invalid name is more likely a typo, and is left for its row to report.
     fn correct_names(&mut self) {
         let names = || self.rows.iter().map(|row| &row.name).filter(|name| !name.is_empty());
         // `n1` twice is a typo, unlike `etcd` twice.
         let min_rows = if names().any(|name| vocabulary::is_numbered(name)) { 3 } else { 2 };
         let is_one_name = names().count() >= min_rows && names().all_equal();
         let invalid = names().filter(|name| name.parse::<MemberName>().is_err()).count();
-        if !is_one_name && invalid < 2 {
+        let shortened =
+            self.rows.iter().filter(|row| !row.name.is_empty() && row.alias != row.name);
+        let shares_host = !shortened.unique_by(|row| &row.alias).map(|row| &row.name).all_unique();
+        if !is_one_name && !shares_host && invalid < 2 {
             return;
         }
 
-        for (row, number) in self.rows.iter_mut().filter(|row| !row.name.is_empty()).zip(1..) {
+        let corrected = numbered_names(names().map(String::as_str));
+        for (row, name) in self.rows.iter_mut().filter(|row| !row.name.is_empty()).zip(corrected) {
             if row.alias == row.name {
                 row.alias.clear();
             }
-            let label = to_label(&row.name);
-            row.name = if is_one_name { format!("{label}-{number}") } else { label };
+            row.name = name.into();
         }
         self.notes.insert(0, CHANGED_NAMES.to_owned());
     }

@@ -6,7 +6,7 @@ use super::{
     MAX_MACHINES, MachineList, SshTarget,
     builder::{CHANGED_NAMES, ListBuilder, Row, canonical},
     inventory,
-    machine::{is_address, short_name, to_label},
+    machine::{is_address, numbered_names, short_name},
     split_comments, ssh_hosts,
 };
 use crate::base::numeric_name::is_numeric_name;
@@ -109,13 +109,10 @@ impl HostList {
 
     /// A different member name for each host that has a name.
     fn member_names(&self) -> Vec<String> {
-        let labels = self.hosts.iter().map(|host| host.has_name().then(|| to_label(&host.name)));
-        let are_unique = labels.clone().flatten().all_unique();
-        let name = |(label, number): (Option<String>, usize)| match label {
-            Some(label) if !are_unique => format!("{label}-{number}"),
-            label => label.unwrap_or_default(),
-        };
-        labels.zip(1..).map(name).collect()
+        let named = self.hosts.iter().filter(|host| host.has_name());
+        let mut names = numbered_names(named.map(|host| short_name(&host.name))).into_iter();
+        let name = |host: &DescribedHost| host.has_name().then(|| names.next()).flatten();
+        self.hosts.iter().map(name).map(|name| name.map_or_default(String::from)).collect()
     }
 
     /// A paste cannot set a jump host, so the user has to.

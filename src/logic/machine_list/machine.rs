@@ -1,7 +1,11 @@
 //! A machine as the user has given it, and the member names that follow from a host name.
 
 use super::SshTarget;
-use crate::cluster::{Address, Login, MemberName};
+pub(super) use crate::cluster::name::short_name;
+use crate::cluster::{
+    Address, Login, MemberName,
+    name::{GivenName, distinct_names},
+};
 
 const NEUTRAL_PREFIX: &str = "member-";
 
@@ -39,8 +43,7 @@ impl Machine {
 
 /// `pg-node-01` for `PG_Node_01.example.org`. `None` for an address, and for `localhost`.
 pub fn member_name(host: &str) -> Option<MemberName> {
-    let label = to_label(host);
-    if is_address(host) || label == "localhost" { None } else { label.parse().ok() }
+    MemberName::derive(host).filter(|name| !is_address(host) && name.as_str() != "localhost")
 }
 
 /// The name of the `n`th member, if its machine has no name that can be used.
@@ -52,12 +55,11 @@ pub fn is_neutral_name(name: &MemberName) -> bool {
     name.as_str().strip_prefix(NEUTRAL_PREFIX).is_some_and(|n| n.parse::<usize>().is_ok())
 }
 
-pub(super) fn to_label(host: &str) -> String {
-    short_name(host).to_ascii_lowercase().replace('_', "-")
-}
-
-pub(super) fn short_name(host: &str) -> &str {
-    host.split('.').next().unwrap_or_default()
+/// A different, valid name for each of `names`. Those that resemble each other get their number.
+pub(super) fn numbered_names<'a>(names: impl Iterator<Item = &'a str>) -> Vec<MemberName> {
+    let numbered: Vec<_> = names.zip(1_usize..).map(|(name, n)| (name, n.to_string())).collect();
+    let given: Vec<_> = numbered.iter().map(|(name, place)| GivenName { name, place }).collect();
+    distinct_names(&given)
 }
 
 pub(super) fn is_address(text: &str) -> bool {

@@ -194,6 +194,9 @@ fn valid_names_are_proposed_for_a_whole_list_but_not_for_one_typo() {
     for (names, expected) in [
         (["etcd", "etcd", "etcd"], ["etcd-1", "etcd-2", "etcd-3"]),
         (["PG-Node-01", "etcd_1", "n3"], ["pg-node-01", "etcd-1", "n3"]),
+        (["etcd_1", "Etcd-1", "n3"], ["etcd-1-1", "etcd-1-2", "n3"]),
+        (["db.a.example", "db.b.example", "n3.example"], ["db-1", "db-2", "n3"]),
+        (["etcd-0.1", "etcd-0.2", "etcd-0.3"], ["etcd-0-1", "etcd-0-2", "etcd-0-3"]),
         (["N1", "n2", "n2"], ["N1", "n2", "n2"]),
     ] {
         let text = render(("", "$N=https://$A:2380,", ""), &rows_named(&names));

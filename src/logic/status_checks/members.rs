@@ -77,7 +77,7 @@ fn is_listed(member: &MemberStatus, status: &Status) -> bool {
     status.member_list().iter().any(|entry| {
         let has_address = |url: &String| match Address::in_url(url) {
             Some(address) => address == member.address,
-            None => entry.name == member.name,
+            None => member.name.parse().is_ok_and(|name| entry.may_be_called(&name)),
         };
         member.response.as_ref().is_ok_and(|seen| seen.id == entry.id)
             || entry.peer_urls.iter().chain(&entry.client_urls).any(has_address)

@@ -32,8 +32,9 @@ use crate::{
         },
         steps::preflight::layout::MIN_FREE_KIB,
         survey::{
-            Facts,
+            Facts, MemberAnswer,
             facts::{Data, PortState},
+            listed_name::entry_called,
             listener::Listener,
             observation::{Leadership, NodeSeen},
             obstacles::LocalUnit,
@@ -134,6 +135,7 @@ fn check_hostname(node: &NodeContext<'_>) -> Option<Diagnosis> {
     }
     if let Some(other) =
         node.cluster.members.iter().find(|o| o.name.as_str() == node.facts.hostname)
+        && !runs_own_member(node)
     {
         let host = node.member.host();
         return Some(node_finding(
@@ -144,6 +146,16 @@ fn check_hostname(node: &NodeContext<'_>) -> Option<Diagnosis> {
     }
     (!has_derived_name(node))
         .then(|| node_finding(node, Key::OTHER_HOSTNAME, values!(hostname = node.facts.hostname)))
+}
+
+/// Whether the node's etcd is this member, which proves more than a host name: `node0` may well run on
+/// the host `node1`.
+fn runs_own_member(node: &NodeContext<'_>) -> bool {
+    let name = &node.member.name;
+    let is_listed = |etcd: &MemberAnswer| {
+        entry_called(name, &etcd.members).is_some_and(|entry| entry.id == etcd.id)
+    };
+    node.facts.running().is_some_and(is_listed) || env_file::name(node.facts).as_ref() == Some(name)
 }
 
 /// Whether the name is one that the wizard chooses if the host name is invalid or not unique.

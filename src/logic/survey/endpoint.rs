@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use crate::{
     cluster::{Address, CLIENT_PORT, Member, PEER_PORT, url::Url},
-    logic::survey::observation::KnownMember,
+    logic::survey::{listed_name::entry_called, observation::KnownMember},
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,17 +61,12 @@ impl Endpoint {
     }
 }
 
-/// Finds the member's entry in etcd's member list, by address or else by name. Names are compared
-/// as an import shortens them: the first DNS label, in lower case.
+/// Finds the member's entry in etcd's member list, by address or else by name.
 fn entry_of<'a>(member: &Member, list: &'a [KnownMember]) -> Option<&'a KnownMember> {
     let has_address = |entry: &&KnownMember| {
         entry.peer_urls.iter().any(|url| Address::in_url(url) == Some(member.address))
     };
-    let has_name = |entry: &&KnownMember| {
-        let label = entry.name.split('.').next().unwrap_or_default().replace('_', "-");
-        label.eq_ignore_ascii_case(member.name.as_str())
-    };
-    list.iter().find(has_address).or_else(|| list.iter().find(has_name))
+    list.iter().find(has_address).or_else(|| entry_called(&member.name, list))
 }
 
 /// Whether the `listed` members are known to use TLS on no port.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 
+use super::listed_name::file_name;
 use super::{CONNECT, MemberAnswer};
 use crate::{
     base::sanitize,
@@ -108,7 +109,7 @@ pub fn parse(output: &str, label: &str) -> Option<MemberAnswer> {
         .unwrap_or(MemberListResponse { members: Some(Vec::new()) });
     let mut answer = status.answer(&LOCAL_LABEL.parse().ok()?, list)?;
     let entry = answer.members.iter().find(|entry| entry.id == answer.id);
-    if let Some(name) = entry.and_then(|entry| entry.name.parse().ok()) {
+    if let Some(name) = entry.and_then(|entry| file_name(entry, &answer.members)) {
         answer.node = name;
     }
 

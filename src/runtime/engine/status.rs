@@ -41,6 +41,7 @@ use crate::{
         survey::{
             MemberAnswer,
             journal::{self, JournalTail},
+            listed_name::file_name,
             observation::KnownMember,
             records::RecordedState,
         },
@@ -397,7 +398,7 @@ impl StatusReader {
         }
 
         let first = in_file.first()?;
-        let name = listed.name.parse().unwrap_or_else(|_| first.name.clone());
+        let name = file_name(listed, status.member_list())?;
         Some(Member { login: first.login.clone(), ..Member::new(name, address) })
     }
 

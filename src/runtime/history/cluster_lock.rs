@@ -118,15 +118,9 @@ pub struct LockedMember {
 }
 
 impl LockedMember {
-    /// Whether this is the entry of `member`'s machine. An entry with host names has only its name to go by.
+    /// Whether this is the entry of `member`'s machine.
     pub fn is_at(&self, member: &Member) -> bool {
-        let addresses: Vec<_> =
-            self.peer_urls.iter().filter_map(|url| Address::in_url(url)).collect();
-        if addresses.is_empty() {
-            self.name == member.name.as_str()
-        } else {
-            addresses.contains(&member.address)
-        }
+        KnownMember::from(self.clone()).is_at(member)
     }
 }
 

@@ -23,7 +23,7 @@ use crate::{
         reconcile,
         script::layout::{ROOT_USER_CERT, ROOT_USER_KEY},
         steps::{backup::schedule, configure::client_address},
-        survey::{Facts, observation::KnownMember, settings},
+        survey::{Facts, settings},
     },
     pki::{client::Client, root_user},
     runtime::{after_file, import::members::ListedCluster},
@@ -33,19 +33,6 @@ use crate::{
 const DEFAULT_TOKEN: &str = "etcd-cluster";
 /// Variables with these words are not flags of etcd: they come from startup scripts or images.
 const NOT_FLAGS: [&str; 5] = ["PASSWORD", "SECRET", "ETCD_VERSION", "IMAGE", "UNSUPPORTED_ARCH"];
-
-/// Makes a DNS label of any text; the result may be empty or too long.
-pub(super) fn label(text: &str) -> String {
-    let label = text.to_ascii_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), "-");
-    label.trim_matches('-').to_owned()
-}
-
-/// A full domain name is shortened to its host, unless it is an address.
-pub(super) fn member_name(listed: &KnownMember) -> Result<MemberName, ImportError> {
-    let host = listed.name.split('.').next().filter(|host| host.parse::<u8>().is_err());
-    let name = label(host.unwrap_or(&listed.name)).parse();
-    name.map_err(|why| ImportError::Unsupported(format!("the name {:?} {why}", listed.name)))
-}
 
 pub(super) fn describe(
     name: ClusterName,

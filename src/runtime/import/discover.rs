@@ -6,13 +6,11 @@ use openssl::asn1::Asn1Time;
 
 use super::{
     CLIENT_CA, CLIENT_PAIR, Discovery, ImportError, Node, NodeSurvey, PEER_CA, PEER_PAIR,
-    SERVER_PAIR,
-    describe::{describe, label, member_name},
-    members,
+    SERVER_PAIR, describe::describe, members,
 };
 use crate::{
     base::{numeric_name::is_numeric_name, parallel::in_parallel},
-    cluster::{Address, ClusterName, Login, Member, file::flag_name, url::host_of},
+    cluster::{Address, ClusterName, Login, Member, MemberName, file::flag_name, url::host_of},
     logic::{
         machine_list::{Machine, parse_machine},
         reconcile::manual_repair::{self, UnmanagedNodes},
@@ -20,6 +18,7 @@ use crate::{
         survey::{
             self, Answer, Facts,
             inspect::{self, Inspection},
+            listed_name::file_names,
             local_etcd,
             observation::KnownMember,
             peer_ports,
@@ -80,7 +79,7 @@ impl Entry {
 
     /// A stand-in for the machine's member, for the first login.
     fn as_member(&self) -> Result<Member, ImportError> {
-        let name = label(&self.host).parse().or_else(|_| "host".parse());
+        let name = MemberName::derive(&self.host).map_or_else(|| "host".parse(), Ok);
         Ok(Member {
             name: name.map_err(|error| unsupported(&error))?,
             // Only the member list has the address, and a login by `ssh_host` needs none.
@@ -96,18 +95,16 @@ impl Entry {
     }
 }
 
-/// Finds the cluster of the etcd on `entry`, and names it after `folder_name`. Reads no key.
+/// Finds the cluster of the etcd on `entry`, which gets the `name`. Reads no key.
 ///
 /// # Errors
 /// If that etcd does not list its members, or a cluster file cannot describe them.
 pub fn discover(
     connector: &SshConnector,
     entry: &Entry,
-    folder_name: &str,
+    name: ClusterName,
     cancel: &Cancel,
 ) -> Result<Discovery, ImportError> {
-    let name: ClusterName =
-        label(folder_name).parse().or_else(|_| "etcd".parse()).map_err(|e| unsupported(&e))?;
     let mut connection = connector
         .connect(&entry.as_member()?, cancel)
         .map_err(|failure| entry.error(failure.reason))?;
@@ -123,9 +120,9 @@ pub fn discover(
     }
 
     let mut logins = Vec::new();
-    for listed in running.members.iter().filter(|listed| !listed.name.is_empty()) {
+    for (listed, name) in file_names(&running.members) {
         let own_facts = (listed.id == running.id).then_some(&survey.facts);
-        logins.push((listed, to_member(host, entry, &connection.user, listed, own_facts)?));
+        logins.push((listed, to_member(host, entry, &connection.user, listed, name, own_facts)?));
     }
 
     let mut nodes = survey_members(connector, entry, &running, logins, survey, cancel)?;
@@ -199,9 +196,9 @@ fn to_member(
     entry: &Entry,
     user: &str,
     listed: &KnownMember,
+    name: MemberName,
     own_facts: Option<&Facts>,
 ) -> Result<Member, ImportError> {
-    let name = member_name(listed)?;
     let address = address(host, listed, own_facts)?;
     let ssh_host = match own_facts {
         Some(_) => Some(entry.host.clone()).filter(|host| *host != address.to_string()),

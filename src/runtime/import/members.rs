@@ -57,8 +57,9 @@ pub(super) fn first_list(facts: &Facts) -> Option<ListedCluster> {
         }
     }
 
-    // A member may name only itself, whatever the size of its cluster. Then its database tells.
-    if members.len() < 2 {
+    // A member may name only itself, whatever the size of its cluster, or have been renamed since.
+    // Then its database tells.
+    if members.len() < 2 || members.iter().all(|member| member.id != id) {
         members = facts.queries.service.found()?.stored_members.clone()?;
     }
     let version = facts.running_version();
@@ -90,7 +91,8 @@ pub(super) fn identify(running: &mut ListedCluster, nodes: &mut [Node]) -> Optio
         let advertised = facts.process.iter().flat_map(|p| p.urls("ETCD_ADVERTISE_CLIENT_URLS"));
         node.listed.client_urls = advertised.map(str::to_owned).collect();
         node.listed.id = owner(facts)?.0;
-        let entry = running.members.iter_mut().find(|entry| entry.name == node.listed.name)?;
+        let entry =
+            running.members.iter_mut().find(|entry| entry.peer_urls == node.listed.peer_urls)?;
         entry.clone_from(&node.listed);
     }
     Some(())

@@ -249,16 +249,7 @@ fn a_member_that_may_be_up_is_never_left_out_of_the_file() {
 }
 
 #[test]
-fn any_name_becomes_a_label_and_never_a_path() {
-    for (name, expected) in [
-        ("Etcd_1.lab.example", Some("etcd-1")),
-        ("10.0.0.1", Some("10-0-0-1")),
-        ("/etc/cron.d/x", Some("etc-cron")),
-        ("../x", None),
-    ] {
-        let listed = KnownMember { name: name.to_owned(), ..node(1).listed };
-        assert_eq!(member_name(&listed).ok().map(String::from).as_deref(), expected);
-    }
+fn a_file_that_its_parser_would_refuse_is_not_written() {
     let twice = import(|_, node| node.member.name = "n1".parse().unwrap());
     assert!(twice.err().unwrap().to_string().contains("each member needs its own"));
 }

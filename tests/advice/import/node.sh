@@ -3,3 +3,6 @@ reconfigure() {
   sed -i "$1" /etc/etcd/etcd.conf
   systemctl restart etcd
 }
+
+# rename_member NAME: a member publishes its name at each start.
+rename_member() { reconfigure "s/^ETCD_NAME=.*/ETCD_NAME=$1/"; }

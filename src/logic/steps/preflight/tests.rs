@@ -40,6 +40,28 @@ fn nothing_is_wrong_with_a_fresh_machine() {
 }
 
 #[test]
+fn a_host_with_another_members_name_is_the_wrong_machine_unless_it_runs_its_own_member() {
+    let (cluster, inputs) = (lab(), NodeInputs::default());
+    let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
+    for (name, key) in [("ICC_etcd_1", Key::OTHER_HOSTNAME), ("ICC_etcd_2", Key::WRONG_MACHINE)] {
+        let mut answer = crate::logic::status::tests::status(&[Ok(true)]).members.remove(0);
+        answer.response.as_mut().unwrap().members[0].name = name.to_owned();
+        let stopped =
+            Facts { hostname: "icc-etcd-2".to_owned(), ..Facts::assumed(Release::Bookworm) };
+        let mut running = stopped.clone();
+        running.queries.running = crate::logic::survey::Answer::Found(answer.response.unwrap());
+        let setting = format!("ETCD_NAME={}", name.to_lowercase().replace('_', "-"));
+
+        for facts in &[running, Facts { settings_lines: [setting].into(), ..stopped }] {
+            let member = &cluster.members[0];
+            let node =
+                NodeContext { cluster: &cluster, member, files: &files, facts, inputs: &inputs };
+            assert!(check_hostname(&node).unwrap().is(key), "{name}");
+        }
+    }
+}
+
+#[test]
 fn a_name_that_the_wizard_would_choose_gets_no_warning() {
     let (cluster, inputs) = (lab(), NodeInputs::default());
     let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());

@@ -6,7 +6,7 @@ use std::{
 };
 
 use super::{Row, clean};
-use crate::logic::student::without_accents;
+use crate::base::words::without_accents;
 
 /// Moodle names a submission's folder, or else each of its files, `NAME_ID_assignsubmission_…`.
 const MOODLE_MARKER: &str = "_assignsubmission_";
