@@ -389,7 +389,7 @@ fn left_behind(observer: Observer<'_>) -> Option<Diagnosis> {
 fn is_on_node(entry: &KnownMember, member: &Member) -> bool {
     entry.peer_urls.iter().any(|url| match Url::parse(url).and_then(Url::ip) {
         Some(ip) => ip == member.address.ip(),
-        None => entry.name == member.name.as_str(),
+        None => entry.may_be_called(&member.name),
     })
 }
 
