@@ -207,7 +207,7 @@ fn live_verdict(loaded: &LoadedCluster, was_up: bool) -> Option<(Verdict, String
 
     let served =
         served::read(reader.served_chains(), &vault, &status, lock_file::is_managed(loaded));
-    let total = status.members.len();
+    let total = status.established().count();
     let up = status.members.iter().filter(|member| member.is_up()).count();
     Some(match status.health() {
         Health::Unknown => return None,

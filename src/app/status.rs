@@ -95,7 +95,8 @@ impl StatusReport {
     }
 
     pub(crate) fn exit(&self) -> Exit {
-        let has_warnings = self.problems().next().is_some();
+        let has_warnings = self.problems().next().is_some()
+            || self.status.members.iter().any(|member| member.is_joining);
         match self.status.health() {
             Health::Healthy if !has_warnings => Exit::Success,
             Health::Healthy | Health::Degraded => Exit::NeedsAttention,
@@ -366,6 +367,7 @@ fn switched_off_answers(loaded: &LoadedCluster) -> MemberAnswers {
         quota_bytes: None,
         cause: None,
         reach: Reach::Direct,
+        is_joining: false,
     };
     let status = Status { members: loaded.cluster.members.iter().map(member).collect() };
     MemberAnswers {

@@ -272,6 +272,13 @@ impl RunView {
         self.tracker.refresh(ms, status);
     }
 
+    /// Whether the machine is being added, and has no vote yet. The cluster's health does not depend
+    /// on it.
+    pub fn is_joining(&self, member: &cluster::Member) -> bool {
+        let mut new = self.started.iter().flat_map(|started| &started.new_members);
+        !member.is_voter && new.any(|name| name.as_str() == member.name)
+    }
+
     /// The cluster's state at `now_ms`. Pass `None` for a recording: a log has only the changes, so
     /// its last observations do not expire.
     pub fn cluster(&self, now_ms: Option<u64>) -> ClusterState {

@@ -1,5 +1,6 @@
 //! Interprets a poll: whether clients can write, and how many more members can fail.
 
+mod joining;
 mod links;
 pub mod monitoring;
 mod no_answer;
@@ -16,6 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use self::verdict::{ClusterHealth, Tally};
 pub use self::{
+    joining::is_new,
     links::Link,
     no_answer::{DownCause, NoAnswer, NoAnswerKind},
     obstacle::Obstacle,
@@ -56,6 +58,9 @@ pub struct MemberStatus {
     pub cause: Option<DownCause>,
     #[serde(default)]
     pub reach: Reach,
+    /// The machine is being added, and has no vote yet. The cluster's health does not depend on it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_joining: bool,
 }
 
 /// A [`ClusterHealth`] as exit codes, JSON and metrics have it.
@@ -158,7 +163,7 @@ impl MemberStatus {
             (None, None) => true,
             _ => false,
         };
-        has_same_response && has_same_cause
+        has_same_response && has_same_cause && self.is_joining == other.is_joining
     }
 
     pub fn stall(&self) -> Option<Stall> {
@@ -326,7 +331,7 @@ impl Status {
             waiting: self.count_voters(|member| !member.is_up()),
             down: self.members.iter().filter(|member| member.is_down()).count(),
             unknown: self.members.iter().filter(|member| member.is_unknown()).count(),
-            has_fault: !self.members.iter().all(serves),
+            has_fault: !self.established().all(serves),
             is_simultaneous: true,
             refuses_writes: self.has_alarm() || self.has_expired() || self.has_broken_tls(),
         };
@@ -365,7 +370,8 @@ impl Status {
         match self.health() {
             Health::Healthy => {
                 let [all_up, tolerance] = healthy_sentences(self.voters());
-                self.describe_links(&all_up).unwrap_or([all_up, tolerance])
+                let event = format!("{all_up}{}", self.describe_joining());
+                self.describe_links(&all_up).unwrap_or([event, tolerance])
             }
             Health::Degraded if self.members.iter().any(|member| member.stall().is_some()) => {
                 let stalled = self.members.iter().filter(|member| member.stall().is_some());
@@ -398,7 +404,7 @@ impl Status {
 
     /// A sentence that names the members that are not up.
     fn describe_unavailable(&self, if_isolated: &str) -> String {
-        let unavailable = self.members.iter().filter(|member| !member.is_up());
+        let unavailable = self.established().filter(|member| !member.is_up());
         // A member and its successor can have the same name.
         let unavailable: Vec<_> = unavailable.unique_by(|member| member.name.clone()).collect();
         let names: Vec<_> = unavailable.iter().map(|member| member.name.as_str()).collect();
@@ -531,6 +537,7 @@ pub(crate) mod tests {
             quota_bytes: None,
             cause: None,
             reach: Reach::Direct,
+            is_joining: false,
         });
         Status { members: members.collect() }
     }

@@ -56,6 +56,9 @@ pub struct RunStarted {
     /// Names the cluster in a command, if its name leads to another copy of its folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub argument: Option<String>,
+    /// The members in the file that `cluster.lock` has never seen vote.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub new_members: Vec<MemberName>,
 }
 
 fn deserialize_known_steps<'de, D: Deserializer<'de>>(

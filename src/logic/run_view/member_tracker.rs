@@ -593,6 +593,7 @@ impl MemberTracker {
             && run.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
         let is_faulty = |member: &Member| match member.state {
             MemberState::Up | MemberState::Unknown => false,
+            _ if run.is_joining(member) => false,
             MemberState::Outside | MemberState::NotStarted => member.is_voter || !is_plan,
             _ => true,
         };
@@ -626,6 +627,7 @@ fn outside(node: &NodeState) -> Member {
 /// The state of a member that has failed to answer a poll, which found the cluster's `health`.
 fn state_without_answer(member: &MemberStatus, kind: NoAnswerKind, health: Health) -> MemberState {
     match kind {
+        _ if member.is_joining => MemberState::NotStarted,
         NoAnswerKind::NotListening => MemberState::Down,
         NoAnswerKind::Stranger | NoAnswerKind::FormerCluster => MemberState::Outside,
         _ if member.is_unknown() => MemberState::Unknown,

@@ -101,7 +101,8 @@ impl Status {
         if !self.has_unseen_voters() {
             return;
         }
-        for member in self.members.iter_mut().filter(|member| member.reach == Reach::Unreachable) {
+        let established = self.members.iter_mut().filter(|member| !member.is_joining);
+        for member in established.filter(|member| member.reach == Reach::Unreachable) {
             if let Err(NoAnswer { kind, .. }) = &mut member.response {
                 *kind = NoAnswerKind::OutOfReach;
             }

@@ -13,6 +13,7 @@ use crate::{
         reconcile::KnownCluster,
         record::{FORMAT, Intent, RunStarted},
         script::{LocalFile, Step},
+        status::is_new,
         steps::{Operation, Request},
         training::course::Course,
     },
@@ -150,6 +151,8 @@ impl RunConfig {
             Some(MemberPlan { name: m.name.clone(), address: m.address, id })
         });
         let (cluster, lab) = (&self.cluster, self.lab.as_ref());
+        let new =
+            cluster.members.iter().filter(|member| is_new(member, self.vault.listed_members()));
         let is_cluster_name = self.argument == self.cluster.name.as_str();
 
         RunStarted {
@@ -170,6 +173,7 @@ impl RunConfig {
             student: lab.and_then(|lab| lab.student.clone()),
             course: lab.map(|lab| lab.course.syllabus_on(self.policy.machines)),
             argument: if is_cluster_name { None } else { Some(self.argument.clone()) },
+            new_members: new.map(|member| member.name.clone()).collect(),
         }
     }
 }

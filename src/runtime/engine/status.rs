@@ -155,7 +155,9 @@ impl StatusReader {
     /// Polls all members, and diagnoses those that are down.
     pub fn poll_and_diagnose(self: &Arc<Self>) -> Status {
         let mut status = self.poll();
-        self.add_causes(&mut status, DIAGNOSIS_WAIT, |member| member.response.is_err());
+        self.add_causes(&mut status, DIAGNOSIS_WAIT, |member| {
+            member.response.is_err() && !member.is_joining
+        });
         status
     }
 
@@ -357,6 +359,7 @@ impl StatusReader {
         self.query_through_peers(&asked, &mut status);
         self.follow_newer_folder(&asked, &mut status);
         status.complete_leaders();
+        status.mark_joining(&self.cluster().members, self.vault.listed_members());
         status.mark_out_of_reach();
 
         for member_status in &mut status.members {

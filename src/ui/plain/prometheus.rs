@@ -77,7 +77,7 @@ impl Metrics<'_> {
         let health = status.health();
         let known = (health != Health::Unknown).then_some(status);
         let per_member = |value: fn(&MemberStatus) -> Option<u64>| {
-            let members = known.into_iter().flat_map(|status| &status.members);
+            let members = known.into_iter().flat_map(Status::established);
             members.filter_map(|m| Some(labeled("member", &m.name, value(m)?))).collect()
         };
         let writable = known.map(|_| u8::from(health != Health::NoWrites));
@@ -90,7 +90,7 @@ impl Metrics<'_> {
             single(Some(u8::from(known.is_some()))),
         );
         self.gauge("writable", "Whether clients can write.", single(writable));
-        self.gauge("members", "The number of members.", single(Some(status.members.len())));
+        self.gauge("members", "The number of members.", single(Some(status.established().count())));
         self.gauge("members_up", "The number of members that serve.", single(up));
         self.gauge(
             "failures_tolerated",

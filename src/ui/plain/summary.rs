@@ -16,6 +16,7 @@ use crate::{
         record::{Intent, RunOutcome, RunStarted, StepOutcome},
         run_view::{
             Repair, RunView,
+            cluster::MemberState,
             verdict::{Concern, Failure, Proof, RunVerdict, Uncertainty},
         },
         script::Step,
@@ -79,6 +80,10 @@ pub fn describe(state: &RunView, verdict: RunVerdict) -> String {
 
 fn describe_failure(state: &RunView, name: &ClusterName, failure: Failure) -> String {
     let (count, answered) = (state.nodes.len(), state.answered());
+    let cluster = state.cluster(None);
+    let joining = cluster.members.iter().filter(|member| state.is_joining(member));
+    let absent = joining.filter(|member| member.state != MemberState::Learner).count();
+    let members = count.saturating_sub(absent);
     let poll = state.status.as_ref().map(|(_, status)| status.headline());
     let up = Fix::Up.command(state.cluster_argument());
     let with_repair = |headline: String| match state.repair() {
@@ -105,15 +110,15 @@ fn describe_failure(state: &RunView, name: &ClusterName, failure: Failure) -> St
             };
             format!("{name} could not be checked: {reason}.")
         }
-        Failure::NoQuorum => with_repair(state.cluster(None).outage(name).unwrap_or_default()),
+        Failure::NoQuorum => with_repair(cluster.outage(name).unwrap_or_default()),
         Failure::NoWrites => format!("{name} accepts no writes: see above."),
         Failure::Degraded => with_repair(match poll {
             Some(headline) => format!("{name} is degraded. {headline}"),
-            None if answered == count => {
+            None if answered >= members => {
                 format!("{name} is degraded: not every member serves clients. Writes still work.")
             }
             None => format!(
-                "{name} is degraded: {answered} of {count} members answered. Writes still work."
+                "{name} is degraded: {answered} of {members} members answered. Writes still work."
             ),
         }),
         Failure::UncheckedNodes => format!(

@@ -57,6 +57,7 @@ pub(crate) fn status(model: &Model, down: &[usize]) -> Status {
             quota_bytes: None,
             cause: why,
             reach: Reach::Direct,
+            is_joining: false,
         }
     });
     Status { members: asked.collect() }

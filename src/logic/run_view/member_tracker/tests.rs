@@ -108,6 +108,21 @@ fn a_replaced_member_leaves_learns_and_votes_again() {
 }
 
 #[test]
+fn a_machine_that_has_never_voted_is_no_fault_until_it_does() {
+    // The same run, as if its third node had been added to the file.
+    for (ms, expected) in [
+        (600, "DEGRADED ++x"),
+        (1_500, "HEALTHY ++-"),
+        (4_500, "HEALTHY ++l"),
+        (6_500, "DEGRADED s++"),
+    ] {
+        let mut view = play(REPAIR, ms);
+        view.started.as_mut().unwrap().new_members = vec![view.nodes[2].plan.name.clone()];
+        assert_eq!(describe(&view.cluster(Some(ms))), expected);
+    }
+}
+
+#[test]
 fn a_running_process_is_not_a_member_that_is_up() {
     assert_story(DRILL, &[(1_000, "UNKNOWN ?????")]);
 }

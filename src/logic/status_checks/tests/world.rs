@@ -446,6 +446,7 @@ impl World {
             quota_bytes: Some(1000),
             cause: None,
             reach: Reach::Firewalled,
+            is_joining: false,
         }
     }
 

@@ -305,5 +305,13 @@ fn member_status(
     let response = answer.map_err(NoAnswer::from);
     let name = member.name.to_string();
     let address = member.address;
-    MemberStatus { name, address, response, quota_bytes: None, cause: None, reach }
+    MemberStatus {
+        name,
+        address,
+        response,
+        quota_bytes: None,
+        cause: None,
+        reach,
+        is_joining: false,
+    }
 }

@@ -108,7 +108,7 @@ pub fn if_unhealthy(cx: &Context) -> Option<&Status> {
 
 /// The members that are down, excluding those that only lack a quorum.
 pub fn down_members(cx: &Context) -> Vec<&MemberStatus> {
-    let members = || if_unhealthy(cx).into_iter().flat_map(|status| &status.members);
+    let members = || if_unhealthy(cx).into_iter().flat_map(Status::established);
     let unresponsive: Vec<_> = members().filter(|member| member.response.is_err()).collect();
     if unresponsive.is_empty() {
         members().filter(|member| !member.is_up()).collect()

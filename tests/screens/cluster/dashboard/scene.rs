@@ -143,6 +143,7 @@ impl Scene {
                 address: node.address,
                 response,
                 reach: Reach::Direct,
+                is_joining: false,
                 quota_bytes: Some(2_147_483_648),
                 cause: (sign == 'x').then_some(DownCause {
                     message,
