@@ -32,12 +32,14 @@ use crate::{
         },
         steps::preflight::layout::MIN_FREE_KIB,
         survey::{
-            Facts,
+            Facts, MemberAnswer,
             facts::{Data, PortState},
+            listed_name::entry_called,
             listener::Listener,
             observation::{Leadership, NodeSeen},
             obstacles::LocalUnit,
             process::Process,
+            route::may_be_rejection,
             service::HiddenData,
             starter::Starter,
             tools,
@@ -133,6 +135,7 @@ fn check_hostname(node: &NodeContext<'_>) -> Option<Diagnosis> {
     }
     if let Some(other) =
         node.cluster.members.iter().find(|o| o.name.as_str() == node.facts.hostname)
+        && !runs_own_member(node)
     {
         let host = node.member.host();
         return Some(node_finding(
@@ -143,6 +146,16 @@ fn check_hostname(node: &NodeContext<'_>) -> Option<Diagnosis> {
     }
     (!has_derived_name(node))
         .then(|| node_finding(node, Key::OTHER_HOSTNAME, values!(hostname = node.facts.hostname)))
+}
+
+/// Whether the node's etcd is this member, which proves more than a host name: `node0` may well run on
+/// the host `node1`.
+fn runs_own_member(node: &NodeContext<'_>) -> bool {
+    let name = &node.member.name;
+    let is_listed = |etcd: &MemberAnswer| {
+        entry_called(name, &etcd.members).is_some_and(|entry| entry.id == etcd.id)
+    };
+    node.facts.running().is_some_and(is_listed) || env_file::name(node.facts).as_ref() == Some(name)
 }
 
 /// Whether the name is one that the wizard chooses if the host name is invalid or not unique.
@@ -298,7 +311,7 @@ fn blocked_peers_finding(node: &NodeContext<'_>, peers: &str) -> Diagnosis {
     }
 
     match &node.facts.peer_error {
-        Some(error) if error != "no route to host" => {
+        Some(error) if node.facts.blocks_own_connections || !may_be_rejection(error) => {
             peer_finding(node, Key::PEER_PORT_BLOCKED_FAILED, values!(peers = peers, error = error))
         }
         _ => peer_finding(node, Key::PEER_PORT_BLOCKED_REJECTED, values!(peers = peers)),
