@@ -8,6 +8,7 @@ mod members;
 mod save;
 #[warn(clippy::disallowed_methods)] // pure
 mod server_certificate;
+mod strays;
 #[cfg(test)]
 mod tests;
 

@@ -18,7 +18,8 @@ use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName, quorum, releases::Feature, url::host_of},
     logic::{
         findings::{
-            Command, Diagnosis, Fix, Key, Obstacle, Occasion, Preflight, found, values, warning,
+            Command, Diagnosis, Fix, Key, Obstacle, Occasion, Preflight, Variant, found, values,
+            warning,
         },
         plan::{
             self, ChangeKind, MemberEntry, NodeIndex, Plan, Reason, ResolvedRequest, Situation,
@@ -26,7 +27,10 @@ use crate::{
         },
         record::change::Difference,
         script::{layout::BACKUP_AFTER, quote},
-        steps::{ExistingCluster, Role, SurveyedNode, verify::measurement::unstarted_learner},
+        steps::{
+            ExistingCluster, Operation, Request, Role, SurveyedNode,
+            verify::measurement::unstarted_learner,
+        },
         survey::{Facts, facts::Tls, observation::KnownMember},
     },
 };
@@ -272,9 +276,7 @@ fn detailed_reason(
         Reason::NoTls if surveys.values().all(|node| node.facts.process.is_none()) => {
             Some(found(Key::NO_TLS_STOPPED, None, values!()))
         }
-        Reason::NoTls if !surveys.values().any(|node| node.facts.lacks_tls()) => {
-            Some(found(Key::NO_TLS_PARTIAL, None, values!()))
-        }
+        Reason::NoTls => Some(no_tls(inputs, surveys)),
         Reason::OlderFile => Some(older_file(cluster, &assessment.undone, surveys)),
         Reason::TooFewHealthy { healthy, needed } => too_few_healthy(assessment, healthy, needed),
         Reason::RestoreInterrupted | Reason::NoCluster => None,
@@ -285,6 +287,19 @@ fn detailed_reason(
         }
         _ => None,
     }
+}
+
+/// Offers the move to TLS, if that can work.
+fn no_tls(inputs: Inputs<'_>, surveys: &Surveys) -> Diagnosis {
+    let is_plain = surveys.values().any(|node| node.facts.lacks_tls());
+    let finding = found(if is_plain { Key::NO_TLS } else { Key::NO_TLS_PARTIAL }, None, values!());
+
+    let request = Request { operation: Operation::EnableTls, ..inputs.request.clone() };
+    let Some(hindrance) = handover::hindrance(inputs, surveys, request) else { return finding };
+    let (fault, steps) = hindrance.as_part();
+    finding
+        .with_variant(Variant::NO_TLS_HINDERED, values!(fault = fault, steps = steps))
+        .with_repair(hindrance)
 }
 
 /// Refuses a folder that would bring back the `undone` values.

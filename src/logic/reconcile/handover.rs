@@ -1,12 +1,14 @@
 //! The one test of whether quorate can get someone else's cluster under its management. *Keep it*,
-//! *Adopt* and the takeover are offered only if it finds no hindrance, and an import reports it too.
+//! *Adopt*, the takeover and the move to TLS are offered only if it finds no hindrance.
 
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
     Assessment, Inputs, findings,
     manual_repair::{self, UnmanagedNodes},
-    obstacle, reason,
+    obstacle,
+    preflight::lost_names,
+    reason,
 };
 use crate::{
     base::words::list,
@@ -66,7 +68,8 @@ fn trial(inputs: Inputs<'_>, mut surveys: Surveys, request: Request) -> Option<D
         let facts = &surveys.get(&member.name)?.facts;
         facts.owner().is_some_and(|(_, id)| id == existing.id).then_some((member, facts))
     });
-    if let Some(obstacle) = obstacles(members).into_iter().next() {
+    let members: Vec<_> = members.collect();
+    if let Some(obstacle) = obstacles(members.iter().copied()).into_iter().next() {
         return Some(obstacle);
     }
 
@@ -82,6 +85,7 @@ fn trial(inputs: Inputs<'_>, mut surveys: Surveys, request: Request) -> Option<D
             findings(inputs, &assessment, &surveys, &plan, true).into_iter().find(is_hindrance)
         })
         .or_else(|| Some(reason(inputs, &assessment, &surveys, plan.blocker?, None)))
+        .or_else(|| lost_names(&members, Some(existing)).filter(Diagnosis::is_blocker))
 }
 
 /// Members that run without a quorum, for a reason that the plan does not remove. The planner

@@ -7,13 +7,13 @@ use itertools::Itertools;
 
 use super::{address::old_address, takeover};
 use crate::{
-    cluster::{defaults::QUOTA_FLAG, etcd::variable},
+    cluster::{Member, defaults::QUOTA_FLAG, etcd::variable},
     logic::{
         findings::{Diagnosis, Key, found, journal, values, warning},
         plan::Access,
         script::layout::MIN_FREE_KIB,
         steps::{
-            NodeContext, NodeFiles, NodeInputs, SurveyedNode,
+            ExistingCluster, NodeContext, NodeFiles, NodeInputs, SurveyedNode,
             configure::env_file,
             quota::{QUOTA_VARIABLE, fits_quota},
         },
@@ -35,7 +35,9 @@ pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnos
     findings.extend(rejected_settings(nodes(), is_in_use));
     findings.extend(members.iter().find_map(quota));
     findings.extend(members.iter().filter_map(data_move));
-    findings.extend(lost_names(&members));
+    let existing = members.first().and_then(|node| node.inputs.existing.as_deref());
+    let with_facts: Vec<_> = members.iter().map(|node| (node.member, node.facts)).collect();
+    findings.extend(lost_names(&with_facts, existing));
     findings.extend(members.iter().find_map(backup_login));
     findings
 }
@@ -147,13 +149,16 @@ fn data_move(node: &NodeContext<'_>) -> Option<Diagnosis> {
 
 /// Reports names that the new certificates would drop. Peers and clients need those in the member
 /// list, and may use others.
-fn lost_names(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
-    let names = LostNames::find(members);
+pub(super) fn lost_names(
+    members: &[(&Member, &Facts)],
+    existing: Option<&ExistingCluster>,
+) -> Option<Diagnosis> {
+    let names = LostNames::find(members, existing);
 
     // A takeover promises that every client can still connect.
-    let (key, names) = if members.iter().any(|node| node.facts.is_foreign()) {
+    let (key, names) = if members.iter().any(|(_, facts)| facts.is_foreign()) {
         let is_server_only =
-            members.iter().filter_map(|node| node.facts.tls()).any(|tls| tls.is_server_only);
+            members.iter().filter_map(|(_, facts)| facts.tls()).any(|tls| tls.is_server_only);
         let key =
             if is_server_only { Key::NAMES_NEEDED_SERVER_ONLY } else { Key::NAMES_NEEDED_TAKEOVER };
         (key, &names.listed | &names.unlisted)
@@ -179,16 +184,16 @@ struct LostNames<'a> {
 }
 
 impl<'a> LostNames<'a> {
-    fn find(members: &[NodeContext<'a>]) -> Self {
-        let old_addresses = members.iter().filter_map(|node| old_address(node.member, node.facts));
+    fn find(members: &[(&Member, &'a Facts)], existing: Option<&ExistingCluster>) -> Self {
+        let old_addresses = members.iter().filter_map(|(member, facts)| old_address(member, facts));
         let old_addresses: Vec<_> = old_addresses.map(|address| address.to_string()).collect();
 
         let mut lost = Self::default();
-        for node in members {
-            let hosts = listed_host_names(node);
+        for (_, facts) in members {
+            let hosts = listed_host_names(facts, existing);
             // A certificate without names, such as a CA that comes first in the file, has its own
             // finding.
-            let named = node.facts.tls().into_iter().filter(|tls| !tls.local_names.is_empty());
+            let named = facts.tls().into_iter().filter(|tls| !tls.local_names.is_empty());
             for name in named.flat_map(|tls| &tls.other_names) {
                 if hosts.iter().any(|host| covers(name, host)) {
                     lost.listed.insert(name);
@@ -202,12 +207,11 @@ impl<'a> LostNames<'a> {
 }
 
 /// The host names in the URLs of the node's entry in the member list.
-fn listed_host_names<'a>(node: &NodeContext<'a>) -> Vec<&'a str> {
-    node.inputs
-        .existing
-        .iter()
+fn listed_host_names<'a>(facts: &Facts, existing: Option<&'a ExistingCluster>) -> Vec<&'a str> {
+    existing
+        .into_iter()
         .flat_map(|existing| existing.members.iter().flatten())
-        .filter(|entry| node.facts.owner().is_some_and(|(id, _)| id == entry.id))
+        .filter(|entry| facts.owner().is_some_and(|(id, _)| id == entry.id))
         .flat_map(|entry| entry.peer_urls.iter().chain(&entry.client_urls))
         .filter_map(|url| takeover::host_name(url))
         .collect()

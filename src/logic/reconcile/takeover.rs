@@ -114,17 +114,19 @@ pub(super) fn ownership_functions(node: &NodeContext<'_>) -> ScriptBuilder {
         .include(include_str!("takeover.sh"))
 }
 
-/// Asks once for all members that would be taken over, and lists what each would lose.
+/// Asks once for all members that would be taken over, and lists what each would lose. If the
+/// takeover would fail, nothing is offered, and the reason is added unless it has been `reported`.
 pub fn offer(
     inputs: Inputs<'_>,
     files: &BTreeMap<MemberName, NodeFiles>,
     surveys: &BTreeMap<MemberName, SurveyedNode>,
-) -> Option<Diagnosis> {
+    reported: &[&Diagnosis],
+) -> Vec<Diagnosis> {
     let nodes = NodeContext::all(inputs.cluster, files, surveys);
     let foreign: Vec<_> =
         nodes.filter(|node| node.is_member() && node.facts.is_foreign()).collect();
     if foreign.iter().all(|node| node.inputs.may_move_aside) {
-        return None;
+        return Vec::new();
     }
 
     let names: Vec<_> = foreign.iter().map(|node| node.member.name.as_str()).collect();
@@ -136,14 +138,14 @@ pub fn offer(
     if inputs.request.consents.move_aside.is_empty()
         && let Some(hindrance) = handover::hindrance(inputs, surveys, request)
     {
-        let (fault, steps) = hindrance.as_part();
-        let values = values!(nodes = names.join(", "), fault = fault, steps = steps);
-        return Some(found(Key::TAKEOVER_HINDERED, None, values).with_repair(hindrance));
+        let is_new = |reason: &Diagnosis| reported.iter().all(|other| other.key != reason.key);
+        let later = found(Key::TAKEOVER_LATER, None, values!(nodes = names.join(", ")));
+        return Some(hindrance).filter(is_new).into_iter().chain([later]).collect();
     }
 
     let finding = found(Key::TAKEOVER, None, values!(nodes = names.join(", ")))
         .with_fix(Fix::TakeOver { nodes });
-    Some(finding.with_evidence(foreign.iter().filter_map(loss).collect()))
+    vec![finding.with_evidence(foreign.iter().filter_map(loss).collect())]
 }
 
 fn loss(node: &NodeContext<'_>) -> Option<String> {

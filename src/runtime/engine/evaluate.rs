@@ -210,7 +210,16 @@ fn preflight_findings(
     found.extend(unconfirmed_end(config, overview));
     found.extend(shared_ca::finding(config, plan));
     found.extend(client_ca::finding(config, overview));
-    overview.explain_blocker(config).into_iter().chain(Source::Check.of(found)).collect()
+    let mut found: Vec<_> =
+        overview.explain_blocker(config).into_iter().chain(Source::Check.of(found)).collect();
+
+    if assessment.request.scope != Scope::Database {
+        let reported: Vec<&Diagnosis> = found.iter().map(|one| &**one).collect();
+        let files = config.vault.node_files();
+        let offer = reconcile::takeover_offer(overview.inputs(config), files, surveys, &reported);
+        found.extend(Source::Check.of(offer));
+    }
+    found
 }
 
 /// The nodes that belong to another of the user's clusters, unless their data may be moved aside.
@@ -250,7 +259,6 @@ fn check_nodes(
 
     let mut found: Vec<_> =
         nodes().flat_map(|node| preflight::check_node(&node, tasks(&node))).collect();
-    found.extend(reconcile::takeover_offer(overview.inputs(config), files, surveys));
     found.extend(reconcile::preflight(nodes()));
     found.extend(certificates::check(config, bundles, surveys));
     found.extend(missing_keys::finding(config, surveys));

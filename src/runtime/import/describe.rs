@@ -163,14 +163,16 @@ fn data_dir(facts: &Facts) -> PathBuf {
 }
 
 fn member_notes(running: &ListedCluster, members: &[Node]) -> Vec<String> {
-    let unstarted = running.members.iter().filter(|listed| listed.name.is_empty());
+    let is_left_out = |id| members.iter().all(|node| node.listed.id != id);
+    let unstarted =
+        running.members.iter().filter(|listed| listed.name.is_empty() && is_left_out(listed.id));
     let mut notes: Vec<_> = unstarted
         .map(|listed| format!("Member {} has never started, so it is not in the file.", listed.id))
         .collect();
 
     for Node { listed, member, jump, survey, .. } in members {
         let name = &member.name;
-        if listed.name != name.as_str() {
+        if !listed.name.is_empty() && listed.name != name.as_str() {
             notes.push(format!(
                 "{} is called {name} in the file; `up` would rename it.",
                 listed.name

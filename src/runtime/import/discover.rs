@@ -6,12 +6,15 @@ use openssl::asn1::Asn1Time;
 
 use super::{
     CLIENT_CA, CLIENT_PAIR, Discovery, ImportError, Node, NodeSurvey, PEER_CA, PEER_PAIR,
-    SERVER_PAIR, describe::describe, members,
+    SERVER_PAIR, describe::describe, members, strays,
 };
 use crate::{
     base::{numeric_name::is_numeric_name, parallel::in_parallel},
-    cluster::{Address, ClusterName, Login, Member, MemberName, file::flag_name, url::host_of},
+    cluster::{
+        Address, ClusterName, Login, Member, MemberId, MemberName, file::flag_name, url::host_of,
+    },
     logic::{
+        findings::Key,
         machine_list::{Machine, parse_machine},
         reconcile::manual_repair::{self, UnmanagedNodes},
         script::{Script, layout::ROOT_USER_CERT, quote},
@@ -44,7 +47,7 @@ use crate::{
 };
 
 /// A hostile member list must not start thousands of logins.
-const MAX_MEMBERS: usize = 15;
+pub(super) const MAX_MEMBERS: usize = 15;
 
 /// PEM files, by the setting that names each.
 type Certificates = BTreeMap<&'static str, Vec<u8>>;
@@ -126,8 +129,24 @@ pub fn discover(
     }
 
     let mut nodes = survey_members(connector, entry, &running, logins, survey, cancel)?;
-    nodes.sort_by(|a, b| a.member.name.cmp(&b.member.name));
     mark_dead_members(host, &mut nodes).map_err(|reason| entry.error(reason))?;
+
+    let mut examine = |name, url: &str| {
+        let stand_in = KnownMember {
+            id: MemberId::NONE,
+            name: url.to_owned(),
+            peer_urls: vec![url.to_owned()],
+            client_urls: Vec::new(),
+            learner: false,
+        };
+        let member = to_member(host, entry, &connection.user, &stand_in, name, None).ok()?;
+        let (jump, survey) = log_in_and_survey(connector, entry, &member, cancel);
+        Some((member, jump, survey.ok()?))
+    };
+    strays::follow_moves(&mut nodes, &mut examine);
+    nodes.extend(strays::unstarted(&running, &nodes, &mut examine));
+    nodes.sort_by(|a, b| a.member.name.cmp(&b.member.name));
+
     let surveyed = nodes
         .iter()
         .filter_map(|node| Some((node.member.name.as_str(), node.survey.as_ref().ok()?)));
@@ -138,7 +157,8 @@ pub fn discover(
     let expiry = manual_repair::expiry(&expired);
 
     for node in &mut nodes {
-        if node.survey.as_ref().is_ok_and(|survey| !is_running(&survey.facts)) {
+        let has_started = !node.listed.name.is_empty();
+        if node.survey.as_ref().is_ok_and(|survey| !has_started || !is_running(&survey.facts)) {
             let reason = Err("its etcd is not running".to_owned());
             node.stopped = std::mem::replace(&mut node.survey, reason).ok();
         }
@@ -147,6 +167,10 @@ pub fn discover(
         .ok_or_else(unlisted)
         .and_then(|()| describe(name, entry.login.clone(), running, nodes));
     match (found, repair) {
+        // The file would have the address that the machine lacks.
+        (_, Some(repair)) if repair.is(Key::REPAIR_FIRST_NO_ADDRESS) => {
+            Err(ImportError::NeedsRepair(repair.into()))
+        }
         (Ok(found), repair) => {
             let expiry = expiry.filter(|_| found.hindrance.is_none() && found.obstacle.is_none());
             Ok(Discovery { repair: repair.or(expiry), ..found })

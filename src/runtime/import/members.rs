@@ -75,7 +75,7 @@ pub(super) fn first_list(facts: &Facts) -> Option<ListedCluster> {
 }
 
 /// Without a cluster file, the survey finds data only in the default directory.
-fn owner(facts: &Facts) -> Option<(MemberId, ClusterId)> {
+pub(super) fn owner(facts: &Facts) -> Option<(MemberId, ClusterId)> {
     facts.queries.service.found().and_then(Service::owner).or(facts.owner())
 }
 
@@ -86,7 +86,9 @@ pub(super) fn matches(listed: &KnownMember, cluster: ClusterId, facts: &Facts) -
 
 /// Completes a list from [`first_list`]. Returns `None` if a member's ID stays unknown.
 pub(super) fn identify(running: &mut ListedCluster, nodes: &mut [Node]) -> Option<()> {
-    for node in nodes.iter_mut().filter(|node| node.listed.client_urls.is_empty()) {
+    let is_incomplete =
+        |entry: &KnownMember| entry.client_urls.is_empty() && !entry.name.is_empty();
+    for node in nodes.iter_mut().filter(|node| is_incomplete(&node.listed)) {
         let facts = &node.survey.as_ref().ok()?.facts;
         let advertised = facts.process.iter().flat_map(|p| p.urls("ETCD_ADVERTISE_CLIENT_URLS"));
         node.listed.client_urls = advertised.map(str::to_owned).collect();

@@ -100,8 +100,9 @@ impl<'a> UnmanagedNodes<'a> {
             return None;
         }
 
-        let is_cut_off = node.facts.process.is_some() && self.is_silent(entry);
-        let works = node.serving().is_some() && !is_cut_off;
+        let is_reached = node.facts.process.as_ref().and(self.is_reached(entry));
+        let is_cut_off = is_reached == Some(false);
+        let works = node.serving().is_some() && is_reached == Some(true);
         if !works && let Some(address) = node.missing_address(&listeners) {
             return Some(Outlier::Address(address));
         }
@@ -137,13 +138,11 @@ impl<'a> UnmanagedNodes<'a> {
         Some(node.missing_address(&advertised).map_or(Outlier::Listener, Outlier::Address))
     }
 
-    /// Whether other members have tried to connect to the entry's URL, and all have failed.
-    fn is_silent(&self, entry: &KnownMember) -> bool {
+    /// Whether any other member can connect to the entry's URL; `None` if none has tried.
+    fn is_reached(&self, entry: &KnownMember) -> Option<bool> {
         let peers = self.nodes().filter(|node| !node.is(entry));
-        let reports: Vec<_> =
-            peers.filter_map(|node| node.facts.queries.silent_peers.found()).collect();
-        !reports.is_empty()
-            && reports.iter().all(|silent| silent.iter().any(|other| other.id == entry.id))
+        let reports = peers.filter_map(|node| node.facts.queries.silent_peers.found());
+        reports.map(|silent| silent.iter().all(|other| other.id != entry.id)).max()
     }
 }
 

@@ -1,5 +1,7 @@
 //! When a manual repair is safe to advise. The generated tests on machines run the commands.
 
+mod disagreements;
+
 use super::*;
 use crate::{
     cluster::{ClusterId, MemberId},

@@ -86,7 +86,7 @@ build_other() { [ "${OTHERS:-}" != packaged ] || start_package; }
 
 build_member() {
   [ "$SETTINGS" != untouched ] || { start_package; return; }
-  mkdir -p /etc/etcd "$data" "$programs"
+  mkdir -p "$programs"
   [ "$SOURCE" = package ] || mv /root/etcd /root/etcdctl "$programs"
   [ "$STATE-$number" != moved-1 ] || ip address add "$own/24" dev host0
   configure_member
@@ -94,6 +94,7 @@ build_member() {
 }
 
 configure_member() {
+  mkdir -p /etc/etcd "$data"
   arguments=
   case $SETTINGS in
     flags) arguments=$(all_settings | sed 's/^/--/; s/ /=/' | xargs) ;;
