@@ -554,10 +554,13 @@ impl Facts {
         (tools.contains("etcdctl") && can_restore).then_some(version)
     }
 
-    /// Whether etcd may be ready. Only quorate's unit reports readiness, so any other etcd is
-    /// assumed to be.
+    /// Whether etcd may be ready. Only the main process of quorate's unit reports readiness, so any
+    /// other etcd is assumed to be.
     pub fn may_be_ready(&self) -> bool {
-        let is_other = |process: &Process| process.unit.as_deref() != Some(process::UNIT);
+        let is_other = |process: &Process| {
+            process.unit.as_deref() != Some(process::UNIT)
+                || self.unit.get("MainPID").is_some_and(|pid| *pid != process.pid.to_string())
+        };
         self.unit.get("ActiveState").is_some_and(|state| state == "active")
             || self.process.as_ref().is_some_and(is_other)
     }

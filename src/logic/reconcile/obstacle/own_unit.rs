@@ -19,7 +19,7 @@ pub(super) fn install(process: &Process, has_quorum: bool) -> Option<String> {
     let lines = unit_lines(process.launch.as_ref()?, &process.executable);
     let Process { pid, executable, .. } = process;
     Some(format!(
-        "test -x {} && printf '%s\\n' {} >/etc/systemd/system/{UNIT} && systemctl daemon-reload && \
+        "test -x {} && kill -0 {pid} && printf '%s\\n' {} >/etc/systemd/system/{UNIT} && systemctl daemon-reload && \
          kill {pid} && tail --pid {pid} -f /dev/null && systemctl enable --now{} {UNIT}",
         quote(executable),
         lines.iter().map(|line| quote(line)).join(" "),
