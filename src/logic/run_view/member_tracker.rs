@@ -430,7 +430,7 @@ impl MemberTracker {
         let term = assign_roles(&mut members, &fresh);
 
         let mut state = ClusterState {
-            broken_paths: self.broken_paths_between(&members),
+            broken_paths: self.broken_paths_between(run, &members),
             term,
             seen_ms: self.by_name.values().map(|last_seen| last_seen.ms).max(),
             health: ClusterHealth::Unknown,
@@ -471,10 +471,12 @@ impl MemberTracker {
         }
     }
 
-    /// The broken paths as indices into `members`, without those of members in an unknown state.
-    fn broken_paths_between(&self, members: &[Member]) -> Vec<(usize, usize)> {
+    /// The broken paths as indices into `members`, without those of members in an unknown state, or
+    /// of machines that have yet to join.
+    fn broken_paths_between(&self, run: &RunView, members: &[Member]) -> Vec<(usize, usize)> {
         let index = |name: &MemberName| {
-            let is_known = |member: &Member| member.state != MemberState::Unknown;
+            let is_known =
+                |member: &Member| member.state != MemberState::Unknown && !run.is_joining(member);
             members.iter().position(|member| member.name == name.as_str() && is_known(member))
         };
         self.broken_paths.iter().filter_map(|(from, to)| Some((index(from)?, index(to)?))).collect()
