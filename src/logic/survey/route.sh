@@ -7,7 +7,8 @@ route() {
 # is_blocked_here PEER PORT: whether a route or a rule of this node keeps it from connecting. A REJECT gives the same error
 # wherever it is, but this node's own makes it send an ICMP message at every attempt. Those for others are too rare for that.
 is_blocked_here() {
-  ip route get "$1" ipproto tcp dport "$2" >/dev/null 2>&1 || return 0
+  # 6 is TCP: a minimal system has no /etc/protocols.
+  case $(ip route get "$1" ipproto 6 dport "$2" 2>&1) in RTNETLINK*) return 0 ;; esac
   for _ in 1 2 3 4 5; do
     icmp_sent=$(count_icmp_sent)
     # shellcheck disable=SC2016 # bash expands them

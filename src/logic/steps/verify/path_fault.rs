@@ -4,7 +4,7 @@ use std::fmt;
 
 use crate::{
     cluster::MemberName,
-    logic::findings::{Diagnosis, Variant, values},
+    logic::findings::{Diagnosis, Key, Variant, values},
 };
 
 /// The run log has only its message.
@@ -31,6 +31,10 @@ impl PathFault {
             Self::Refused(port) => (Variant::PATH_REFUSED, port),
             Self::Timeout(port) => (Variant::PATH_TIMEOUT, port),
             Self::LargePackets(port) => (Variant::PATH_MTU, port),
+            // This finding's `target` is the node that cannot connect.
+            Self::Rejected(port, _) if finding.is(Key::PATH_OUTBOUND) => {
+                (Variant::PATH_REJECTED_BY_ALL, port)
+            }
             Self::Rejected(port, _) => (Variant::PATH_REJECTED, port),
             Self::Unopened(port, _) => (Variant::PATH_UNOPENED, port),
             Self::Other(_) => return finding,
