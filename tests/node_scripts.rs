@@ -196,7 +196,7 @@ fn machines(cluster: &Cluster, operation: &Operation) -> [SurveyedNode; 3] {
     member.interrupted = true;
     member.firewall = Firewall::parse("firewall tool ufw\nfirewall rule ufw 192.0.2.1 2379");
     let mut busy = fresh.clone();
-    (busy.has_apt_lists, busy.dpkg_broken, busy.has_state_dir) = (false, true, true);
+    (busy.lists_have_etcd, busy.dpkg_broken, busy.has_state_dir) = (false, true, true);
     (busy.data, busy.obstacles.unit) = (Some(Data::Unknown), Some(LocalUnit::Foreign));
     (busy.disk, busy.apt_cache_kib) = (Some((0, "ext4".to_owned())), 1 << 20);
     busy.leftovers.push("/var/lib/etcd/aside.restoring".to_owned());

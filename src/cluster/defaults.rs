@@ -68,7 +68,7 @@ impl CorruptionCheck {
 /// What the defaults of a new cluster depend on.
 #[derive(Clone, Copy, Debug)]
 pub struct NewCluster<'a> {
-    /// The oldest etcd that a node has or gets. `None` while apt has no package lists.
+    /// The oldest etcd that a node has or gets. `None` while apt's lists have no etcd.
     pub version: Option<EtcdVersion>,
     pub certificates: &'a MemberCertificates,
     pub has_client_ca: bool,

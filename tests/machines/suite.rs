@@ -472,6 +472,7 @@ fn node_variants() -> Vec<Test> {
     use super::setup::variants::{TABLE, a_clusters_whole_life};
     let mut tests = tests! { setup:
         variants::the_user_ubuntu_sets_up_and_operates_a_release => variants(),
+        variants::the_lab_is_set_up_and_grows_without_the_list_of_universe => variants(),
         variants::one_of_each_makes_a_cluster => variants(),
         variants::what_cannot_work_is_refused_with_a_command_that_fixes_it => installed(3),
         selinux::a_member_lives_without_a_denial_and_a_wrong_label_is_diagnosed => with_selinux().long(),
@@ -525,7 +526,7 @@ fn safety() -> Vec<Test> {
         refusal::certificates_with_another_key_are_refused => bare(3),
         refusal::a_common_name_that_the_certificates_lack_is_refused => cluster(3),
         refusal::a_port_that_is_taken_is_refused => installed(3),
-        refusal::a_machine_without_etcd_in_apt_is_refused => bare(3),
+        refusal::a_pin_that_blocks_etcd_is_refused => bare(3),
         refusal::a_machine_that_is_off_is_refused => installed(3),
         markers::promise_6_no_secret_reaches_an_output_a_file_or_a_command_line => bare(3),
         secret::promise_6_no_key_is_seen_by_others_at_any_moment => bare(3).gate(),

@@ -7,13 +7,15 @@ use crate::{
         steps::{
             backup::{compare, restore, save},
             defragment,
+            install::apt,
         },
     },
 };
 
 /// Maps the prefix of a failed script's last line to its finding.
-fn failure_prefixes<V>() -> [(&'static str, Key<V>); 10] {
+fn failure_prefixes<V>() -> [(&'static str, Key<V>); 11] {
     [
+        (apt::MISSING_PREFIX, Key::NO_CANDIDATE),
         (save::FAILURE, Key::BACKUP_FAILED),
         (compare::FAILURE, Key::BACKUP_FAILED_DATA_DIFFERS),
         (restore::FAILURE, Key::NOT_RESTORED),
@@ -29,6 +31,10 @@ fn failure_prefixes<V>() -> [(&'static str, Key<V>); 10] {
 
 /// The failure that a script has announced in `lines`, with etcd's own reason.
 pub fn announced_failure(node: &MemberName, lines: &[String]) -> Option<Diagnosis> {
+    if let Some(path) = lines.iter().find_map(|line| line.strip_prefix(apt::PINNED_PREFIX)) {
+        return Some(found(Key::NO_CANDIDATE_PINNED, Some(node), values!(path = path)));
+    }
+
     let prefixes = failure_prefixes();
     let (key, reason) = lines.iter().find_map(|line| {
         prefixes.iter().find_map(|(prefix, key)| Some((*key, line.strip_prefix(prefix)?)))

@@ -103,6 +103,10 @@ impl ShellContext<'_> {
         let error = line.strip_prefix("E: ").or_else(|| line.strip_prefix("Error: "))?.trim_end();
         let is_right_name =
             self.is_lab && (error.ends_with(" etcd-server") || error.ends_with(" etcd-client"));
+        let lacks_lists = self.lacks == Some(Prerequisite::PackageLists);
+        // apt knows the name if a package in another list mentions it.
+        let is_only_mentioned =
+            error.starts_with("Package 'etcd-") && error.ends_with("has no installation candidate");
         let is_gone = error.contains(" 404 ") || error.contains("File not found");
 
         let mistake = if error.contains("lock file") && error.contains("Permission denied") {
@@ -110,8 +114,8 @@ impl ShellContext<'_> {
         } else if error.starts_with("Failed to fetch") && error.contains(".deb ") && is_gone {
             let mistake = self.mistake(Key::PACKAGE_LISTS_STALE, values!());
             return Some(mistake.corrected_by(Correction::UpdateAndInstall));
-        } else if error.starts_with("Unable to locate package")
-            && (self.lacks == Some(Prerequisite::PackageLists) || is_right_name)
+        } else if (error.starts_with("Unable to locate package") && (lacks_lists || is_right_name))
+            || (is_only_mentioned && lacks_lists)
         {
             self.mistake(Key::PACKAGE_LISTS, values!())
         } else if error == "Unable to locate package etcd"
@@ -276,6 +280,10 @@ mod tests {
         };
         assert_eq!(key(&root, "rm: cannot remove 'a': Operation not permitted"), None);
         assert_eq!(key(&root, "E: Unable to locate package etcd").unwrap(), "package-lists");
+
+        let mentioned = "E: Package 'etcd-client' has no installation candidate";
+        assert_eq!(key(&root, mentioned).unwrap(), "package-lists");
+        assert_eq!(key(&student(&node), mentioned).unwrap(), "no-candidate");
     }
 
     #[test]

@@ -132,7 +132,7 @@ pub struct Node {
     pub install_source: InstallSource,
     /// The installed etcd version; `None` if etcd is missing or its version is unknown.
     pub installed_version: Option<EtcdVersion>,
-    /// The version that would be installed; `None` if apt has no package lists yet.
+    /// The version that would be installed; `None` if apt's lists have no etcd yet.
     pub candidate_version: Option<EtcdVersion>,
     /// Whether the node has a difference that needs no restart, such as a file mode.
     pub needs_repair: bool,

@@ -725,8 +725,7 @@ fn describe_machine(facts: &Facts) -> String {
     let etcd = match facts.installed.or(facts.offered) {
         Some(version) => format!("etcd {version}"),
         None if facts.obstacles.lacks_apt => "no apt".to_owned(),
-        None if facts.has_apt_lists => "no etcd in apt".to_owned(),
-        None => "apt's package lists not fetched yet".to_owned(),
+        None => "no etcd in apt's lists yet".to_owned(),
     };
     format!("{}, {etcd}", facts.system())
 }
@@ -741,7 +740,7 @@ fn facts_before(node: &NodeContext<'_>, step: Step) -> Facts {
             facts.installed = facts.upstream;
         }
         facts.installed = facts.installed.or(facts.offered);
-        facts.has_apt_lists = true;
+        facts.lists_have_etcd = true;
         facts.dpkg_broken = false;
     }
     facts

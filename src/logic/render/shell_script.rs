@@ -46,7 +46,7 @@ pub fn as_sh(
     // Their probes decide at run time whether they are needed.
     let mut surveys = surveys.clone();
     for node in surveys.values_mut() {
-        node.facts.has_apt_lists = false;
+        node.facts.lists_have_etcd = false;
         node.facts.dpkg_broken = !node.facts.obstacles.lacks_apt;
         node.inputs.etcd = Arc::new(secret_settings::with_placeholders(&node.inputs.etcd));
     }

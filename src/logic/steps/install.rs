@@ -54,7 +54,7 @@ fn package_tasks(node: &NodeContext<'_>) -> Vec<Task> {
     if let Some(copy_tasks) = copy_tasks {
         tasks.extend(copy_tasks);
     } else {
-        if node.facts.installed.is_none() && !node.facts.has_apt_lists {
+        if node.facts.installed.is_none() && !node.facts.lists_have_etcd {
             tasks.push(apt::update_lists());
         }
         tasks.push(apt::install_packages(node.facts));

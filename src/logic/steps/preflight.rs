@@ -62,7 +62,7 @@ pub fn check_node(node: &NodeContext<'_>, tasks: &[Task]) -> Vec<Diagnosis> {
         check_metrics_port(node),
         check_disk(node),
         check_apt_lock(node, tasks),
-        check_apt_candidate(node),
+        check_apt_pin(node),
         check_client_ca(node),
         check_peer_ports(node),
         foreign_data(node),
@@ -241,22 +241,18 @@ fn check_ports(node: &NodeContext<'_>) -> impl Iterator<Item = Diagnosis> {
         .map(|(pid, name)| node_finding(node, Key::PORT_TAKEN, values!(program = name, pid = pid)))
 }
 
-fn check_apt_candidate(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    if node.facts.installed.is_some() || node.facts.offered.is_some() || !node.facts.has_apt_lists {
-        return None;
-    }
-    Some(match node.facts.obstacles.pinned.first() {
-        Some(path) => node_finding(node, Key::NO_CANDIDATE_PINNED, values!(path = path)),
-        None => node_finding(node, Key::NO_CANDIDATE, values!()),
-    })
+/// If apt offers no etcd, Install updates the lists. Only a pin is known to outlast that.
+fn check_apt_pin(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let path = node.facts.obstacles.pinned.first()?;
+    let lacks_etcd = node.facts.installed.or(node.facts.offered).is_none();
+    lacks_etcd.then(|| node_finding(node, Key::NO_CANDIDATE_PINNED, values!(path = path)))
 }
 
 /// Before 3.5, etcd's JSON gateway can only connect with the members' certificate.
 fn check_client_ca(node: &NodeContext<'_>) -> Option<Diagnosis> {
     node.inputs.etcd.client_ca.as_ref()?;
     let Some(version) = node.release().or_else(|| node.facts.expected_version()) else {
-        let awaits_lists = !node.facts.has_apt_lists && !node.is_member();
-        return awaits_lists
+        return (!node.is_member())
             .then(|| node_finding(node, Key::CLIENT_CA_UNSUPPORTED_UNKNOWN, values!()));
     };
     version

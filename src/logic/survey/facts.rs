@@ -79,8 +79,8 @@ pub struct Facts {
     pub firewall: Option<Firewall>,
     /// Whether the link exists that starts etcd at boot.
     pub has_boot_link: bool,
-    /// Whether apt has package lists.
-    pub has_apt_lists: bool,
+    /// Whether apt offers both of etcd's packages. It is not asked once etcd is installed.
+    pub lists_have_etcd: bool,
     /// Whether the node has apt, but not the CA bundle of its package `ca-certificates`.
     pub lacks_ca_bundle: bool,
     /// Whether dpkg was interrupted.
@@ -351,7 +351,7 @@ impl Facts {
             ("reach", [to, result, error @ ..]) => self.add_peer_port(to, result, error),
             ("route", _) => self.routes.extend(Route::parse(rest)),
             ("bootlink", _) => self.has_boot_link = true,
-            ("lists", _) => self.has_apt_lists = true,
+            ("lists", _) => self.lists_have_etcd = true,
             ("nobundle", _) => self.lacks_ca_bundle = true,
             ("dpkg", _) => self.dpkg_broken = true,
             ("lock", [pid, name @ ..]) => {
@@ -451,7 +451,7 @@ impl Facts {
             os_version: number.to_owned(),
             offered: Some(release.etcd()),
             offers_etcd: release == Release::Bullseye,
-            has_apt_lists: true,
+            lists_have_etcd: true,
             ..Self::default()
         }
     }
@@ -601,7 +601,7 @@ impl Facts {
         !self.settings_lines.is_empty()
     }
 
-    /// The etcd that the node has or would get. Without apt's package lists, only a Debian release tells.
+    /// The etcd that the node has or would get. Until apt offers one, only a Debian release tells.
     pub fn expected_version(&self) -> Option<EtcdVersion> {
         let debian = || Release::ALL.into_iter().find(|release| release.title() == self.system());
         self.installed.or(self.offered).or_else(|| debian().map(Release::etcd))

@@ -111,16 +111,18 @@ survey_packages() {
     grep -qE '^Status: install [a-z]+ (half-configured|unpacked|triggers-)' /var/lib/dpkg/status; then
     echo "dpkg broken"
   fi
-  set -- /var/lib/apt/lists/*_Packages*
-  [ -e "$1" ] && echo "lists there"
   [ -s /etc/ssl/certs/ca-certificates.crt ] || echo nobundle
   is_installed() { [ "${packages#*"package $1 installed "}" != "$packages" ]; }
   if ! { is_installed etcd-server && is_installed etcd-client; } && ! [ -x /opt/etcd/current/etcd ]; then
-    apt-cache policy etcd etcd-server etcd-client 2>/dev/null |
-      awk '/^[a-z]/ { name = $1; sub(":", "", name) } $1 == "Candidate:" { print "offer", name, $2 }'
+    policy=$(apt-cache policy etcd etcd-server etcd-client 2>/dev/null)
+    echo "$policy" | awk '/^[a-z]/ { name = $1; sub(":", "", name) }
+      $1 == "Candidate:" { print "offer", name, $2; parts += name != "etcd" && $2 != "(none)" }
+      END { if (parts == 2) print "lists there" }'
     grep -hsE '^[[:space:]]*(deb[[:space:]]|URIs:)' /etc/apt/sources.list /etc/apt/sources.list.d/*.list \
       /etc/apt/sources.list.d/*.sources | grep -qv cdrom: || echo nomirror
-    grep -lsE '^Package:.*etcd' /etc/apt/preferences /etc/apt/preferences.d/* | sed 's/^/pinned /'
+    # A pin is in the way only if it gives a version a negative priority.
+    ! echo "$policy" | grep -qE '^ +[^ ]+ -[0-9]+$' ||
+      grep -lsE '^Package:.*etcd' /etc/apt/preferences /etc/apt/preferences.d/* | sed 's/^/pinned /'
   fi
   held=$(stat -c %i /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock /var/lib/apt/lists/lock 2>/dev/null)
   pid=$(awk -v held="$held" 'BEGIN { n = split(held, a); for (i = 1; i <= n; i++) want[a[i]] = 1 }

@@ -123,15 +123,12 @@ pub(crate) fn a_port_that_is_taken_is_refused(lab: &Lab) {
     lab.run_on("icc-etcd-3", "systemctl stop squatter\n");
 }
 
-pub(crate) fn a_machine_without_etcd_in_apt_is_refused(lab: &Lab) {
-    let repo = "cd /srv/quorate/repo; cp -a Packages /root/Packages\n";
-    lab.run_on(
-        "icc-etcd-3",
-        &format!("{repo}sed -i '/^Package: etcd/,/^$/d' Packages; apt-get update\n"),
-    );
-    let ran = refused(lab, &["up", &lab.file(), "--plain", "--yes"]);
-    ran.assert_prints("icc-etcd-3 has no etcd packages in apt");
-    lab.run_on("icc-etcd-3", "mv /root/Packages /srv/quorate/repo/Packages; apt-get update\n");
+pub(crate) fn a_pin_that_blocks_etcd_is_refused(lab: &Lab) {
+    let pin = "printf 'Package: etcd*\\nPin: version *\\nPin-Priority: -1\\n' >/etc/apt/preferences";
+    lab.run_on("icc-etcd-3", &format!("{pin}; apt-get update\n"));
+    refused(lab, &["up", &lab.file(), "--plain", "--yes"])
+        .assert_prints("icc-etcd-3 has no etcd packages in apt")
+        .assert_prints("/etc/apt/preferences restricts");
 }
 
 pub(crate) fn a_machine_that_is_off_is_refused(lab: &Lab) {

@@ -12,7 +12,7 @@ use crate::support::{
     releases::{PREVIOUS, VERSION, releases},
     run::RunOutput,
     scenario::{N1, N2, N3, Scenario},
-    variant::{HARDENED, IMMUTABLE, UBUNTU, cluster_file, ubuntu_cloud_file},
+    variant::{HARDENED, IMMUTABLE, UBUNTU, WITHOUT_UNIVERSE_LIST, cluster_file, ubuntu_cloud_file},
 };
 
 /// Each variant's name and script, and the release that it begins with. `None` is the package.
@@ -90,6 +90,20 @@ pub(crate) fn the_user_ubuntu_sets_up_and_operates_a_release(lab: &Lab) {
     cluster.assert_healthy(client);
     cluster.run(&["check"]).assert_healthy();
     assert_eq!(cluster.on(&cluster.nodes, "pgrep -x dd || :\n"), [""; 3], "a relay is left");
+}
+
+pub(crate) fn the_lab_is_set_up_and_grows_without_the_list_of_universe(lab: &Lab) {
+    let mut cluster = ubuntu_cloud_file(lab);
+    lab.run_on_all(WITHOUT_UNIVERSE_LIST);
+    // quorate would know the version of Debian's package without apt.
+    lab.run_on_all("printf 'ID=ubuntu\\nVERSION_ID=\"26.04\"\\n' >/etc/os-release\n");
+
+    cluster.nodes = vec![N1, N2];
+    cluster.run(&["up"]).assert_exit(0).assert_prints("Ubuntu 26.04");
+    cluster.nodes.push(N3);
+    cluster.run(&["up"]).assert_exit(0);
+    cluster.run(&["check"]).assert_healthy();
+    cluster.assert_no_changes();
 }
 
 pub(crate) fn one_of_each_makes_a_cluster(lab: &Lab) {

@@ -7,6 +7,13 @@ pub(crate) const UBUNTU: &str = include_str!("variant/ubuntu.sh");
 pub(crate) const IMMUTABLE: &str = include_str!("variant/immutable.sh");
 pub(crate) const HARDENED: &str = include_str!("variant/hardened.sh");
 
+/// apt as on Ubuntu's cloud images: the source with etcd is enabled, but only another one has its list.
+pub(crate) const WITHOUT_UNIVERSE_LIST: &str = "set -e; cd /etc/apt; mkdir /srv/main\n\
+    printf 'Package: other\\nVersion: 1\\nArchitecture: all\\n' >/srv/main/Packages\n\
+    universe=$(cat sources.list); echo 'deb [trusted=yes] file:/srv/main ./' >sources.list\n\
+    apt-get update -qq; echo \"$universe\" >>sources.list\n\
+    ls /var/lib/apt/lists/*_Packages*; [ -z \"$(apt-cache policy etcd-server)\" ]\n";
+
 /// The version that Ubuntu 26.04 was released with. Compiling it takes minutes, so no test in the gate
 /// may use [`UBUNTU`].
 const UUTILS: &str = "0.8.0";

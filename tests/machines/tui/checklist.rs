@@ -24,7 +24,7 @@ fn confirmation(goal: &str) -> &'static str {
             "k=kubernetes-key.pem; cmp /root/$k /etc/etcd/$k && ! runuser -u nobody -- cat /etc/etcd/$k"
         }
         "etcd stays off for now" | "etcd is stopped" => "! grep -qsx etcd /proc/[0-9]*/comm",
-        "apt has package lists" => "apt-cache show etcd-server",
+        "apt offers etcd" => "apt-cache show etcd-server",
         "etcd is installed" => "/usr/bin/etcd --version && /usr/bin/etcdctl version",
         "etcd allowed to start" => "! systemctl is-enabled etcd | grep masked",
         "data directory" => "runuser -u etcd -- test -w /var/lib/etcd",

@@ -25,6 +25,7 @@ use crate::{
     support::{
         lab::{Lab, wait_until},
         run::read_run_log,
+        variant::WITHOUT_UNIVERSE_LIST,
     },
 };
 
@@ -113,7 +114,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained(lab: &Lab) {
     session.wait_longer("systemctl mask", STEP_TIMEOUT_FACTOR);
     let (hold, release) = ("systemctl mask etcd", "systemctl unmask etcd");
     session.press(&format!("apt-get update; {hold}\r"));
-    session.wait_longer("✓ apt has package lists", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("✓ apt offers etcd", STEP_TIMEOUT_FACTOR);
     session.wait_longer("✓ etcd stays off for now", STEP_TIMEOUT_FACTOR);
     let no_package = Mistake {
         command: &lab_commands(Step::Install),
@@ -183,6 +184,7 @@ sed -i 's,\./etcd-server,./new-etcd-server,' Packages
 
 pub(crate) fn a_user_with_sudo_types_each_correction_as_it_is_shown(lab: &Lab) {
     lab.run_on_all(ADD_STUDENT);
+    lab.run_on("icc-etcd-1", WITHOUT_UNIVERSE_LIST);
     let mut file: toml::Table =
         fs::read_to_string(lab.file()).expect("a file").parse().expect("TOML");
     file["ssh"].as_table_mut().expect("a table").insert("user".to_owned(), "stud".into());
@@ -196,9 +198,10 @@ pub(crate) fn a_user_with_sudo_types_each_correction_as_it_is_shown(lab: &Lab) {
 
     open_own_shell(&mut session);
     enter(&mut session, "apt-get install etcd", "apt needs root");
-    enter(&mut session, "sudo apt-get install etcd", "apt has no package lists yet");
+    enter(&mut session, "sudo apt-get install etcd", "apt has no list with etcd yet");
+    assert!(!session.text().contains("✓ apt offers etcd"), "{}", session.text());
     lab.run_on("icc-etcd-1", OUTDATE_LISTS);
-    session.wait_longer("✓ apt has package lists", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("✓ apt offers etcd", STEP_TIMEOUT_FACTOR);
     enter(&mut session, "sudo apt-get install etcd", "apt has no package etcd");
     correct(&mut session, "apt has no package etcd");
     correct(&mut session, "package lists are out of date");

@@ -43,7 +43,7 @@ impl Planted {
             }
             Self::MisspelledPackage => {
                 student.run_command("sudo apt-get update");
-                student.wait_until_gone("· apt has package lists");
+                student.wait_until_gone("· apt offers etcd");
                 student.run_command("sudo apt-get install etcd-servr");
                 "does not know the package"
             }

@@ -56,7 +56,7 @@ fn script(cluster: &Cluster, release: Release, key: &Path) -> String {
 
 /// A node with foreign data, settings and files, and a broken dpkg, which is to be reset.
 fn busy_node(release: Release) -> SurveyedNode {
-    let mut facts = Facts { has_apt_lists: false, dpkg_broken: true, ..Facts::assumed(release) };
+    let mut facts = Facts { lists_have_etcd: false, dpkg_broken: true, ..Facts::assumed(release) };
     facts.data = Some(crate::logic::survey::facts::Data::Unknown);
     facts.settings_lines = vec!["ETCD_NAME=other".to_owned()];
     facts.obstacles.unit = Some(crate::logic::survey::obstacles::LocalUnit::Foreign);

@@ -16,6 +16,10 @@ const LOCK_TIMEOUT_SECS: u64 = 300;
 pub(crate) const LOCK_MESSAGE: &str = "held by process";
 /// What dpkg prints in that case.
 pub(crate) const DPKG_LOCK_MESSAGE: &str = "locked by another process";
+/// Begins the line with which [`update_lists`] reports that no source has etcd.
+pub(crate) const MISSING_PREFIX: &str = "not offered: ";
+/// Precedes the path of the pin that blocks etcd, in the output of [`update_lists`].
+pub(crate) const PINNED_PREFIX: &str = "blocked by a pin: ";
 /// apt's options: wait for locks, keep existing settings, and report the progress on fd 3.
 const OPTIONS: &str = "-o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confdef \
                        -o Dpkg::Options::=--force-confold -o APT::Status-Fd=3";
@@ -78,12 +82,16 @@ pub(super) fn repair_dpkg() -> Task {
     .with_resurvey()
 }
 
+/// Makes apt offer etcd. That apt has lists proves nothing: Ubuntu's cloud images enable universe,
+/// where etcd is, but come without its list.
 pub(crate) fn update_lists() -> Task {
     let probe = include_str!("apt/probe_lists.sh");
-    // `apt-get update` does not wait for the lock on its lists, hence the retry. A broken source is
-    // ignored as long as apt knows the etcd package afterward.
+    // `apt-get update` does not wait for the lock on its lists, hence the retry.
     let change = retry_function(LOCK_MESSAGE)
-        .line("retry apt-get update -q || apt-cache show etcd-server >/dev/null 2>&1 || exit 100");
+        .var("missing_prefix", MISSING_PREFIX)
+        .var("pinned_prefix", PINNED_PREFIX)
+        .line(format!("offers_etcd() (\n{probe})"))
+        .include(include_str!("apt/update_lists.sh"));
     Task::new(
         Step::Install,
         task_name::LISTS,

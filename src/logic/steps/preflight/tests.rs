@@ -40,6 +40,11 @@ fn nothing_is_wrong_with_a_fresh_machine() {
 }
 
 #[test]
+fn lists_without_etcd_are_no_obstacle() {
+    assert_eq!(findings_after(|f| (f.offered, f.lists_have_etcd) = (None, false)), []);
+}
+
+#[test]
 fn a_name_that_the_wizard_would_choose_gets_no_warning() {
     let (cluster, inputs) = (lab(), NodeInputs::default());
     let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
@@ -83,7 +88,6 @@ fn each_fault_produces_exactly_its_finding() {
         ("disk-small", Warning, |f| f.disk = Some((RECOMMENDED_FREE_KIB - 1, "ext4".to_owned()))),
         ("apt-locked", Warning, |f| f.apt_lock = Some((812, "unattended-upgr".to_owned()))),
         ("port-taken", Blocker, |f| f.listeners = vec![(77, "docker-proxy".to_owned())]),
-        ("no-candidate", Blocker, |f| f.offered = None),
         ("no-candidate", Blocker, |f| {
             f.offered = None;
             f.obstacles.pinned = vec!["/etc/apt/preferences".to_owned()];

@@ -19,7 +19,7 @@ fn reads_a_fresh_machine() {
     assert!(facts.peer_ports.values().all(|result| *result == PortState::Refused));
     assert_eq!((facts.installed, facts.offered), (None, Some(EtcdVersion::new(3, 4, 23))));
     // apt knows the name `etcd` and has no candidate for it.
-    assert!(facts.has_apt_lists && !facts.dpkg_broken && !facts.offers_etcd);
+    assert!(facts.lists_have_etcd && !facts.dpkg_broken && !facts.offers_etcd);
     assert_eq!(
         (facts.apt_lock.clone(), facts.listeners.clone(), facts.data),
         (None, Vec::new(), None)

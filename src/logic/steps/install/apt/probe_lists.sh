@@ -1,2 +1,2 @@
-set -- /var/lib/apt/lists/*_Packages*
-[ -e "$1" ] || { echo 'apt has no package lists'; exit 1; }
+[ "$(LC_ALL=C apt-cache policy etcd-server etcd-client 2>/dev/null | grep -c 'Candidate: [0-9]')" = 2 ] ||
+  { echo 'apt offers no etcd'; exit 1; }
