@@ -57,7 +57,7 @@ fn a_plan_notes_an_unsupported_or_untested_release_and_succeeds() {
 
     for (line, expected) in [
         ("", Some("3.4.23 is no longer supported")),
-        ("version = '3.5.36'", Some("3.5.36 is no longer supported")),
+        ("version = '3.5.36'", None),
         ("version = '3.6.17'", None),
         ("version = '3.7.99'", None),
         ("version = '3.20.0'", Some("3.20.0 is newer")),

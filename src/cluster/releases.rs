@@ -17,7 +17,8 @@ pub(crate) struct Series {
 
 /// Oldest first. A new row has the [`Feature`]s of the one before it.
 pub(crate) const SERIES: &[Series] = &[
-    Series { latest: v3(5, 37), upgrade_from: v3(4, 0), is_supported: false },
+    // Until July 2027, a year after 3.7.0 (etcd's blog, `etcd-370-beta.md`).
+    Series { latest: v3(5, 37), upgrade_from: v3(4, 0), is_supported: true },
     Series { latest: v3(6, 18), upgrade_from: v3(5, 32), is_supported: true },
     Series { latest: v3(7, 5), upgrade_from: v3(6, 11), is_supported: true },
 ];
