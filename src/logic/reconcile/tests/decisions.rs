@@ -73,12 +73,12 @@ fn the_notes_are_about_the_release_that_the_plan_leaves_running() {
         let plan = world.assess().plan();
         crate::logic::reconcile::release_notes(&world.cluster, &world.surveys, &plan.changes)
     };
-    let unsupported = ReleaseNote::Unsupported("3.5.37".parse().unwrap());
+    let unsupported = ReleaseNote::Unsupported("3.4.23".parse().unwrap());
     let weak = ReleaseNote::WeakAuthentication("3.6.13".parse().unwrap());
 
-    assert_eq!(notes("3.5.16", "3.5.37", Access::Granted), [unsupported]);
+    assert_eq!(notes("3.4.23", "3.5.37", Access::Open), []);
     assert_eq!(notes("3.5.37", "3.6.18", Access::Granted), []);
-    assert_eq!(notes("3.5.37", "3.7.5", Access::Open), [unsupported], "the upgrade is refused");
+    assert_eq!(notes("3.4.23", "3.6.18", Access::Open), [unsupported], "the upgrade is refused");
     assert_eq!(notes("3.6.9", "3.6.13", Access::Granted), [weak]);
     assert_eq!(notes("3.6.9", "3.6.13", Access::Open), []);
 }
