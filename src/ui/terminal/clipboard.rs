@@ -27,21 +27,46 @@ pub(super) fn copy(text: String, messages: &SyncSender<Msg>) -> io::Result<()> {
     let messages = messages.clone();
     thread::Builder::new().name("clipboard".to_owned()).spawn(move || {
         let is_set = |name: &str| env::var_os(name).is_some_and(|value| !value.is_empty());
-        let mut programs = programs(is_set).into_iter();
-        let taken = programs.find(|(command, _)| run(command, &text).unwrap_or(false));
+        let place = try_in_turn(&programs(is_set, &text), |command| run(command, &text));
         // The send fails once the screen is closed.
-        drop(messages.send(Msg::Copied(taken.map_or(CopiedTo::TerminalOnly, |(_, place)| place))));
+        drop(messages.send(Msg::Copied(place)));
     })?;
     Ok(())
 }
 
+/// Stops at the first program that takes the text.
+fn try_in_turn(programs: &[Program], run: impl Fn(&[&str]) -> io::Result<bool>) -> CopiedTo {
+    let mut missing_package = None;
+    for (command, place) in programs {
+        match run(command) {
+            Ok(true) => return *place,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                missing_package = missing_package.or_else(|| package(command));
+            }
+            Ok(false) | Err(_) => {}
+        }
+    }
+    CopiedTo::TerminalOnly { missing_package }
+}
+
+/// The package of a program that a desktop may lack. Ubuntu's has neither of these.
+fn package(command: &[&str]) -> Option<&'static str> {
+    match *command.first()? {
+        "wl-copy" => Some("wl-clipboard"),
+        "xclip" => Some("xclip"),
+        _ => None,
+    }
+}
+
 /// The programs that can reach the user's clipboard, the best one first. Over SSH, only a forwarded
 /// X display does: the others would fill the clipboard of the wrong computer.
-fn programs(is_set: impl Fn(&str) -> bool) -> Vec<Program> {
+fn programs(is_set: impl Fn(&str) -> bool, text: &str) -> Vec<Program> {
     let is_local = !is_set("SSH_CONNECTION");
+    // clip.exe reads the console's code page, so it would garble other characters.
+    let suits_windows = is_set("WSL_DISTRO_NAME") && text.is_ascii();
     let all: [(bool, Program); 6] = [
         (is_local, (&["pbcopy"], CopiedTo::Clipboard)),
-        (is_local && is_set("WSL_DISTRO_NAME"), (&["clip.exe"], CopiedTo::Clipboard)),
+        (is_local && suits_windows, (&["clip.exe"], CopiedTo::Clipboard)),
         (is_local && is_set("WAYLAND_DISPLAY"), (&["wl-copy"], CopiedTo::Clipboard)),
         (is_set("DISPLAY"), (&["xclip", "-selection", "clipboard"], CopiedTo::Clipboard)),
         // Since tmux 3.2, `-w` passes the text on to the terminal.
@@ -85,13 +110,40 @@ mod tests {
     #[test]
     fn only_a_program_that_reaches_the_users_clipboard_is_tried() {
         let names = |variables: &[&str]| {
-            let programs = programs(|name| variables.contains(&name));
+            let programs = programs(|name| variables.contains(&name), "text");
             programs.iter().map(|(command, _)| command[0]).collect::<Vec<_>>()
         };
         assert_eq!(names(&["WAYLAND_DISPLAY", "DISPLAY"]), ["pbcopy", "wl-copy", "xclip"]);
         assert_eq!(names(&["WSL_DISTRO_NAME"]), ["pbcopy", "clip.exe"]);
         assert_eq!(names(&["SSH_CONNECTION", "WAYLAND_DISPLAY"]), [""; 0]);
         assert_eq!(names(&["SSH_CONNECTION", "DISPLAY", "TMUX"]), ["xclip", "tmux", "tmux"]);
+    }
+
+    #[test]
+    fn clip_exe_gets_only_ascii() {
+        let copy = |text| {
+            let programs = programs(|name| name == "WSL_DISTRO_NAME", text);
+            try_in_turn(&programs, |command| Ok(command == ["clip.exe"]))
+        };
+        assert_eq!(copy("cd /home/joerg"), CopiedTo::Clipboard);
+        assert_eq!(copy("cd /home/jörg"), CopiedTo::TerminalOnly { missing_package: None });
+    }
+
+    #[test]
+    fn a_package_is_named_only_if_the_desktop_lacks_it() {
+        let copy = |variables: &[&str], installed: &str, works: bool| {
+            try_in_turn(&programs(|name| variables.contains(&name), "text"), |command| {
+                if command[0] == installed { Ok(works) } else { Err(io::ErrorKind::NotFound.into()) }
+            })
+        };
+        let lacks = |missing_package| CopiedTo::TerminalOnly { missing_package };
+        let wayland = ["WAYLAND_DISPLAY", "DISPLAY"];
+
+        assert_eq!(copy(&wayland, "", true), lacks(Some("wl-clipboard")));
+        assert_eq!(copy(&wayland, "xclip", true), CopiedTo::Clipboard);
+        assert_eq!(copy(&["DISPLAY"], "", true), lacks(Some("xclip")));
+        assert_eq!(copy(&["DISPLAY"], "xclip", false), lacks(None));
+        assert_eq!(copy(&["SSH_CONNECTION", "WAYLAND_DISPLAY"], "", true), lacks(None));
     }
 
     #[test]
@@ -103,6 +155,7 @@ mod tests {
 
         assert!(!run(&["sh", "-c", "cat; exit 1"], "text").unwrap());
         assert!(!run(&["sleep", "600"], "text").unwrap());
-        assert!(run(&["no-such-clipboard"], "text").is_err());
+        let missing = run(&["no-such-clipboard"], "text").unwrap_err();
+        assert_eq!(missing.kind(), io::ErrorKind::NotFound);
     }
 }

@@ -75,7 +75,14 @@ fn c_copies_the_selected_step_and_the_mouse_belongs_to_the_terminal() {
     assert!(!crate::ui_text(&model).contains("Copied"));
     for (place, notice) in [
         (CopiedTo::Clipboard, "Copied to the clipboard."),
-        (CopiedTo::TerminalOnly, "The clipboard may still have its old text."),
+        (
+            CopiedTo::TerminalOnly { missing_package: None },
+            "The clipboard may still have its old text.",
+        ),
+        (
+            CopiedTo::TerminalOnly { missing_package: Some("wl-clipboard") },
+            "Install wl-clipboard, or use the mouse.",
+        ),
     ] {
         quorate::ui::screen::update(&mut model, quorate::ui::screen::Msg::Copied(place));
         assert_shows(&model, notice);

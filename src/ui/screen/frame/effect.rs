@@ -127,7 +127,10 @@ pub enum CopiedTo {
     Clipboard,
     Tmux,
     /// The terminal was offered the text. Most ignore that, and none confirms it.
-    TerminalOnly,
+    TerminalOnly {
+        /// The package that would reach this desktop's clipboard.
+        missing_package: Option<&'static str>,
+    },
 }
 
 /// A run to replay on top of the screen.
