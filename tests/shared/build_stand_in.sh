@@ -5,7 +5,7 @@ set -eu
 program() { ln -sf "$(realpath "$0")" "$CALLS/$1-0123456789abcdef" && echo "$CALLS/$1-0123456789abcdef"; }
 
 case "${0##*/} $*" in
-  'sudo '*) exec "${@:2}" ;;
+  'sudo '*) exec "$@" ;;
   'unshare '*) exit "${MOUNT_STATUS:-0}" ;;
   'cargo --version') echo cargo 1.999.0 ;;
   'cargo build'*--target-dir*)

@@ -5,6 +5,7 @@ mod apt;
 mod build;
 mod computer;
 mod container;
+mod contributor;
 mod gate;
 mod install;
 mod phases;
