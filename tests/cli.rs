@@ -1,5 +1,7 @@
 //! End-to-end tests of the commands that need no machines.
 
+#[path = "cli/connect.rs"]
+mod connect;
 #[path = "cli/encodings.rs"]
 mod encodings;
 #[path = "cli/habits.rs"]

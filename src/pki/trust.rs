@@ -65,18 +65,21 @@ pub(crate) fn missing_root(cas: &[X509]) -> Option<String> {
 /// Completes a bundle for a client that accepts only a chain up to a root. `earlier` is the client's
 /// present bundle, to which the user may have appended the missing CAs.
 ///
-/// # Errors
-/// The name of the root that neither has.
-pub(crate) fn with_roots(bundle: &[u8], earlier: &[u8]) -> Result<Vec<u8>, String> {
+/// Also returns the name of a root that neither has.
+pub(crate) fn with_roots(bundle: &[u8], earlier: &[u8]) -> (Vec<u8>, Option<String>) {
     let [mut cas, mut others] =
         [bundle, earlier].map(|pem| pem::certificates(pem).unwrap_or_default());
     let mut complete = bundle.to_vec();
-    while let Some(name) = missing_root(&cas) {
+    while missing_root(&cas).is_some() {
         let is_next = |other: &X509| !cas.contains(other) && cas.iter().any(|ca| signs(other, ca));
-        let next = others.iter().position(is_next).map(|index| others.swap_remove(index));
-        let next = next.ok_or_else(|| name.clone())?;
-        complete.extend(next.to_pem().map_err(|_| name)?);
+        let Some(index) = others.iter().position(is_next) else { break };
+        let next = others.swap_remove(index);
+        let Ok(pem) = next.to_pem() else { continue };
+        if !complete.ends_with(b"\n") {
+            complete.push(b'\n');
+        }
+        complete.extend(pem);
         cas.push(next);
     }
-    Ok(complete)
+    (complete, missing_root(&cas))
 }

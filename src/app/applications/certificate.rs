@@ -11,7 +11,7 @@ use crate::{
     app::{Error, FailedTo, Result, certificates::ca_key, cluster_file::LoadedCluster},
     cluster::Secret,
     logic::connect::{
-        ClientAccess, ClientKey, Connection, Expiry,
+        Client, ClientAccess, ClientKey, Connection, Expiry,
         client_status::ClientStatus,
         follow_up::FollowUp,
         outcome::{Certificate, CertificateChange, Proof},
@@ -228,14 +228,7 @@ fn from_file_ca(
         ..ClientAccess::default()
     };
 
-    let mut follow_ups = Vec::new();
-    if request.client.profile().needs_root_ca {
-        let earlier = files::read(&folder.join(CA_FILE)).unwrap_or_default();
-        match trust::with_roots(&new.ca, &earlier) {
-            Ok(complete) => new.ca = complete,
-            Err(root) => follow_ups.push(FollowUp::MissingRoot { root }),
-        }
-    }
+    let follow_ups = Vec::from_iter(add_roots(&request.client, &mut new.ca, folder));
 
     let change = match new.origin {
         Origin::New if !is_own_folder => CertificateChange::Issued,
@@ -253,6 +246,17 @@ fn from_file_ca(
     Ok(Certified { set, certificate, way_in, follow_ups, lacks_pair: false })
 }
 
+/// If the client needs root CAs, keeps those that the user has appended to its file in `folder`.
+fn add_roots(client: &Client, bundle: &mut Vec<u8>, folder: &Path) -> Option<FollowUp> {
+    if !client.profile().needs_root_ca {
+        return None;
+    }
+    let earlier = files::read(&folder.join(CA_FILE)).unwrap_or_default();
+    let (complete, missing) = trust::with_roots(bundle, &earlier);
+    *bundle = complete;
+    missing.map(|root| FollowUp::MissingRoot { root })
+}
+
 /// Keeps the old certificate, and trusts the new CA too. `None` if the members refuse that too.
 fn with_both_cas(
     tester: &Tester<'_>,
@@ -267,7 +271,9 @@ fn with_both_cas(
     let issuer = Some(before.way_in.issuer.clone()?);
     let mut trusted_cas = trust::cas(&files::read(&tester.loaded.cluster.tls.ca).ok()?);
     trusted_cas.extend(before.way_in.trusted_cas.iter().flat_map(|ca| trust::cas(ca.as_bytes())));
-    let bundle: String = trusted_cas.iter().map(String::as_str).collect();
+    let mut bundle: Vec<_> = trusted_cas.iter().flat_map(|ca| ca.bytes()).collect();
+    let mut follow_ups = vec![FollowUp::TrustsBothCas];
+    follow_ups.extend(add_roots(&before.client, &mut bundle, folder));
 
     let stem = before.client.file_stem();
     // After its files are installed, the folder may have been deleted.
@@ -280,7 +286,7 @@ fn with_both_cas(
     let mut proof = None;
     let mut user = None;
     if let Some(pair) = pair {
-        proof = tester.test_certificate(bundle.as_bytes(), &pair).ok()?;
+        proof = tester.test_certificate(&bundle, &pair).ok()?;
         user = credentials::common_name(&pair);
         if folder != before.folder {
             set = set.with(&format!("{stem}.crt"), pair.cert_pem);
@@ -292,7 +298,7 @@ fn with_both_cas(
         set,
         certificate: before.expires_unix.map(|end_unix| kept(end_unix, user)),
         way_in: ClientAccess { trusted_cas, issuer, keeps_issuer: true, ..ClientAccess::default() },
-        follow_ups: vec![FollowUp::TrustsBothCas],
+        follow_ups,
         lacks_pair,
     };
     Some((certified, proof))

@@ -214,7 +214,8 @@ const APISIX: Profile = Profile {
     file_stem: "apisix-etcd-client",
     common_name: None,
     can_use_api_server_pair: false,
-    needs_root_ca: false,
+    // It verifies with OpenSSL, and allows no partial chain (APISIX 3.18, `apisix/cli/etcd.lua`).
+    needs_root_ca: true,
     needs_server_name: true,
     reload: Reload::RollingRestart,
     member_list_delay: None,

@@ -21,6 +21,12 @@ patroni_reads() {
     timeout 20 patronictl -c patroni-etcd.yml list pg 2>&1'
 }
 
+# openssl_connects KIND: OpenSSL accepts a member with the files in that folder. It allows no partial chain.
+openssl_connects() {
+  openssl s_client -connect "$N1:2379" -verify_return_error -verify_hostname localhost -CAfile "$1/ca.crt" \
+    -cert "$1/$1-etcd-client.crt" -key "$1/$1-etcd-client.key" </dev/null
+}
+
 # Connects Patroni and etcdctl, whose clients judge the files.
 connect_both() {
   quorate connect patroni icc-etcd/ --into patroni
