@@ -129,8 +129,9 @@ pub(crate) fn sort_folder(
 
     let mut problems = collect_problems(&sorted, scan.skipped);
     if let Some(root) = assignment.missing_root() {
-        let message =
-            format!("lacks the root CA, {root}: etcd works without it, but Patroni and APISIX do not");
+        let message = format!(
+            "lacks the root CA, {root}: etcd works without it, but Patroni and APISIX do not"
+        );
         problems.push(("The folder".to_owned(), message));
     }
     SortedFolder { sorted, assignment, request_keys, problems }

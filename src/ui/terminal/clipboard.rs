@@ -133,7 +133,11 @@ mod tests {
     fn a_package_is_named_only_if_the_desktop_lacks_it() {
         let copy = |variables: &[&str], installed: &str, works: bool| {
             try_in_turn(&programs(|name| variables.contains(&name), "text"), |command| {
-                if command[0] == installed { Ok(works) } else { Err(io::ErrorKind::NotFound.into()) }
+                if command[0] == installed {
+                    Ok(works)
+                } else {
+                    Err(io::ErrorKind::NotFound.into())
+                }
             })
         };
         let lacks = |missing_package| CopiedTo::TerminalOnly { missing_package };

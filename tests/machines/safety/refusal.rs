@@ -124,7 +124,8 @@ pub(crate) fn a_port_that_is_taken_is_refused(lab: &Lab) {
 }
 
 pub(crate) fn a_pin_that_blocks_etcd_is_refused(lab: &Lab) {
-    let pin = "printf 'Package: etcd*\\nPin: version *\\nPin-Priority: -1\\n' >/etc/apt/preferences";
+    let pin =
+        "printf 'Package: etcd*\\nPin: version *\\nPin-Priority: -1\\n' >/etc/apt/preferences";
     lab.run_on("icc-etcd-3", &format!("{pin}; apt-get update\n"));
     refused(lab, &["up", &lab.file(), "--plain", "--yes"])
         .assert_prints("icc-etcd-3 has no etcd packages in apt")

@@ -12,7 +12,9 @@ use crate::support::{
     releases::{PREVIOUS, VERSION, releases},
     run::RunOutput,
     scenario::{N1, N2, N3, Scenario},
-    variant::{HARDENED, IMMUTABLE, UBUNTU, WITHOUT_UNIVERSE_LIST, cluster_file, ubuntu_cloud_file},
+    variant::{
+        HARDENED, IMMUTABLE, UBUNTU, WITHOUT_UNIVERSE_LIST, cluster_file, ubuntu_cloud_file,
+    },
 };
 
 /// Each variant's name and script, and the release that it begins with. `None` is the package.

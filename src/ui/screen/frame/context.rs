@@ -109,9 +109,9 @@ impl Context {
         let notice = match place {
             CopiedTo::Clipboard => "Copied to the clipboard.",
             CopiedTo::Tmux => "Copied to tmux's buffer. Outside tmux, you may paste older text.",
-            CopiedTo::TerminalOnly { missing_package: Some(package) } => {
-                &format!("The clipboard may have its old text. Install {package}, or use the mouse.")
-            }
+            CopiedTo::TerminalOnly { missing_package: Some(package) } => &format!(
+                "The clipboard may have its old text. Install {package}, or use the mouse."
+            ),
             CopiedTo::TerminalOnly { missing_package: None } => {
                 "The clipboard may still have its old text. Select the rows with the mouse."
             }
