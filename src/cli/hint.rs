@@ -15,6 +15,7 @@ use self::{guesses::Guess, typed_line::TypedLine};
 use super::Cli;
 use crate::{
     app::{cluster_file, cluster_list},
+    cluster::application::Application,
     logic::script::quote,
 };
 
@@ -36,7 +37,8 @@ impl Hint {
             .or_else(|| for_flag(&line))
             .or_else(|| for_member(&line))
             .or_else(|| for_missing_operand(&line))
-            .or_else(|| for_order(&line, words))?;
+            .or_else(|| for_order(&line, words))
+            .or_else(|| for_application(&line))?;
         hint.words.iter().all(|word| word != RESET).then_some(hint)
     }
 
@@ -216,6 +218,24 @@ fn for_order(line: &TypedLine, words: &[String]) -> Option<Hint> {
         return None;
     }
     Hint::checked("the cluster comes last", line.in_order())
+}
+
+/// An application that has no kind of its own, as in `connect milvus`.
+fn for_application(line: &TypedLine) -> Option<Hint> {
+    let typed = line.operands.first().filter(|_| line.verb() == "connect")?.to_lowercase();
+    // For a misspelled kind, clap's list is the better answer.
+    let is_meant =
+        |id: &str| id.starts_with(&typed) || strsim::damerau_levenshtein(&typed, id) <= 1;
+    if Application::all().map(Application::id).any(is_meant) || !line.unknown_flags.is_empty() {
+        return None;
+    }
+
+    let mut line = line.clone();
+    Application::Etcdctl.id().clone_into(line.operands.first_mut()?);
+    if !line.flags.iter().any(|flag| flag.starts_with("--name")) {
+        line.flags.extend(["--name".to_owned(), typed]);
+    }
+    Hint::checked("any other application gets three files and the URLs", line.in_order())
 }
 
 /// Returns `None` if several clusters have a member with this name.

@@ -9,7 +9,7 @@ use openssl::{
     pkey::PKey,
     stack::Stack,
     x509::{
-        X509, X509Name, X509StoreContext,
+        X509, X509StoreContext,
         extension::{BasicConstraints, KeyUsage},
         store::X509StoreBuilder,
     },
@@ -21,27 +21,30 @@ use super::{certificate, cluster_folder, quorate};
 
 /// Has a root sign the cluster's CA, which makes that an intermediate. Returns the root as PEM.
 fn make_intermediate(dir: &TempDir) -> Vec<u8> {
-    let root = Authority::new("Company Root", jiff::Timestamp::now().as_second(), 4000).unwrap();
-    let root_pem = root.cert_pem().unwrap();
-    let root_key = PKey::private_key_from_pem(root.key_pem().unwrap().reveal()).unwrap();
-    let issuer: X509Name = X509::from_pem(&root_pem).unwrap().subject_name().to_owned().unwrap();
+    // Only its name and key are used, because quorate's own CAs may not sign other CAs.
+    let company = Authority::new("Company Root", jiff::Timestamp::now().as_second(), 1).unwrap();
+    let key = PKey::private_key_from_pem(company.key_pem().unwrap().reveal()).unwrap();
+    let company = X509::from_pem(&company.cert_pem().unwrap()).unwrap();
 
-    let old = certificate(dir, "ca.pem");
-    let mut new = X509::builder().unwrap();
-    new.set_version(2).unwrap();
-    new.set_serial_number(old.serial_number()).unwrap();
-    new.set_subject_name(old.subject_name()).unwrap();
-    new.set_issuer_name(&issuer).unwrap();
-    new.set_pubkey(&old.public_key().unwrap()).unwrap();
-    new.set_not_before(old.not_before()).unwrap();
-    new.set_not_after(&Asn1Time::days_from_now(3000).unwrap()).unwrap();
-    new.append_extension(BasicConstraints::new().critical().ca().build().unwrap()).unwrap();
-    new.append_extension(KeyUsage::new().key_cert_sign().build().unwrap()).unwrap();
-    new.sign(&root_key, MessageDigest::sha256()).unwrap();
+    let sign = |ca: &X509| {
+        let mut new = X509::builder().unwrap();
+        new.set_version(2).unwrap();
+        new.set_serial_number(ca.serial_number()).unwrap();
+        new.set_subject_name(ca.subject_name()).unwrap();
+        new.set_issuer_name(company.subject_name()).unwrap();
+        new.set_pubkey(&ca.public_key().unwrap()).unwrap();
+        new.set_not_before(ca.not_before()).unwrap();
+        new.set_not_after(&Asn1Time::days_from_now(3000).unwrap()).unwrap();
+        new.append_extension(BasicConstraints::new().critical().ca().build().unwrap()).unwrap();
+        new.append_extension(KeyUsage::new().key_cert_sign().build().unwrap()).unwrap();
+        new.sign(&key, MessageDigest::sha256()).unwrap();
+        new.build().to_pem().unwrap()
+    };
 
     // Some CAs deliver their files without a final newline.
-    fs::write(dir.path().join("ca.pem"), new.build().to_pem().unwrap().trim_ascii_end()).unwrap();
-    root_pem
+    let intermediate = sign(&certificate(dir, "ca.pem"));
+    fs::write(dir.path().join("ca.pem"), intermediate.trim_ascii_end()).unwrap();
+    sign(&company)
 }
 
 /// Whether OpenSSL, with its default flags, accepts the members' certificate with this CA file.
@@ -84,4 +87,32 @@ fn a_client_that_is_written_in_go_needs_no_root() {
     for kind in ["k3s", "prometheus", "etcdctl"] {
         quorate(&dir, &format!("connect {kind} --offline")).assert().success();
     }
+}
+
+#[test]
+fn an_unknown_application_is_led_to_its_three_files_and_the_urls() {
+    let dir = cluster_folder();
+    let tip = |line: &str| {
+        let refused = quorate(&dir, line).assert().code(2);
+        let message = String::from_utf8_lossy(&refused.get_output().stderr).into_owned();
+        message.lines().find_map(|line| Some(line.split_once("URLs: quorate ")?.1.to_owned()))
+    };
+    for line in ["connect patrony", "connect kube", "connect patroni --days 0", "connect"] {
+        assert_eq!(tip(line), None, "{line}");
+    }
+    assert_eq!(tip("connect milvus --name search").unwrap(), "connect etcdctl --name search");
+
+    let connected = quorate(&dir, &tip("connect Milvus --offline").unwrap()).assert().success();
+    let text = String::from_utf8_lossy(&connected.get_output().stdout);
+    let after = |role: &str| text.split_once(role).unwrap().1.split_whitespace();
+    for (role, label) in [
+        ("  CA certificate ", "CERTIFICATE"),
+        ("  certificate ", "CERTIFICATE"),
+        ("  private key ", "PRIVATE KEY"),
+    ] {
+        let file = dir.path().join("etcdctl-milvus").join(after(role).next().unwrap());
+        assert!(fs::read_to_string(file).unwrap().contains(label), "{role}: {text}");
+    }
+    let urls = after("client URLs").take_while(|word| word.starts_with("https://"));
+    assert_eq!(urls.count(), 5, "{text}");
 }

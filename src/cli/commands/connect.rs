@@ -38,7 +38,7 @@ use crate::{
 
 #[derive(Debug, Args)]
 pub(crate) struct ConnectArgs {
-    /// The application
+    /// The application; for any other, use etcdctl with --name
     #[arg(ignore_case = true, value_parser = EnumValueParser::<Kind>::new().map(|kind| kind.0))]
     pub kind: Application,
     #[command(flatten)]

@@ -17,11 +17,13 @@
 //! | in instructions | value |
 //! |---|---|
 //! | `FILES` | one line for each file, with its destination |
+//! | `PARTS` | the TLS files and the client URLs, each after its role |
 //! | `SETTINGS` | the path of the first file with settings |
 //! | `CLUSTER`, `CLUSTER_ARG` | the cluster's name, and the argument that names it in a command |
 
 use std::{
     fmt::Display,
+    iter,
     path::{Path, PathBuf},
 };
 
@@ -76,6 +78,7 @@ impl Settings<'_> {
     fn instructions_for(&self, tls_files: Vec<String>, cluster_arg: &str) -> String {
         let profile = self.client.profile();
         let mut names = if self.has_certificate { tls_files } else { Vec::new() };
+        let parts = self.parts(&names);
         names.extend(profile.extra_files.iter().map(|&name| name.to_owned()));
         let main_file =
             profile.settings.first().map(|(name, _)| quote_path(&self.folder.join(name)));
@@ -84,6 +87,7 @@ impl Settings<'_> {
             profile.instructions,
             &[
                 ("FILES", &self.destinations(&names)),
+                ("PARTS", &parts),
                 ("SETTINGS", &main_file.unwrap_or_default()),
                 ("CLUSTER", self.cluster),
                 ("CLUSTER_ARG", &cluster_arg),
@@ -101,6 +105,21 @@ impl Settings<'_> {
             format!("  {name:width$}  {}/{mode}\n", path.parent().unwrap_or(&path).display())
         });
         rows.collect()
+    }
+
+    /// What any client needs. `tls_files` are in the order of [`Self::tls_files`].
+    fn parts(&self, tls_files: &[String]) -> String {
+        let roles = [("CA certificate", ""), ("certificate", ""), ("private key", "  (mode 0600)")];
+        let files = roles.into_iter().zip(tls_files);
+        let files = files.map(|((role, mode), name)| (role, format!("{name}{mode}")));
+        // With two in a row, the result for five members fits into 24 rows.
+        let rows: Vec<_> = self.urls().chunks(2).map(|pair| pair.join("  ")).collect();
+        let urls = iter::once("client URLs").chain(iter::repeat("")).zip(rows);
+        files.chain(urls).map(|(role, value)| format!("  {role:14}  {value}\n")).collect()
+    }
+
+    fn urls(&self) -> Vec<String> {
+        self.members.iter().map(|(_, host)| format!("https://{host}")).collect()
     }
 
     fn tls_files(&self) -> [String; 3] {
@@ -126,7 +145,7 @@ impl Settings<'_> {
         };
 
         let hosts: Vec<_> = self.members.iter().map(|(_, host)| host.clone()).collect();
-        let urls: Vec<_> = hosts.iter().map(|host| format!("https://{host}")).collect();
+        let urls = self.urls();
         let url_items: String =
             urls.iter().map(|url| format!("      - {}\n", escape(url))).collect();
         let host_items: String =

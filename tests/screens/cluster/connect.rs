@@ -113,7 +113,9 @@ pub(crate) fn succeed(model: &mut Model, client: &Client) {
     let settings = Settings {
         client,
         cluster: &"icc-etcd".parse().expect("a name"),
-        members: Vec::new(),
+        members: (model.run.nodes.iter())
+            .map(|node| (node.plan.name.clone(), format!("{}:2379", node.plan.address)))
+            .collect(),
         server_name: None,
         has_certificate: true,
         version: Some(version),
@@ -179,6 +181,23 @@ fn every_application_shows_where_its_files_go() {
     assert_eq!(issued, Application::all().count() + 1, "{}", ui_text(&model));
     key(&mut model, KeyCode::Esc);
     assert_eq!(model.page, PageId::Cluster);
+}
+
+#[test]
+fn any_other_application_gets_a_name_three_files_and_the_urls() {
+    let mut model = page();
+    key(&mut model, KeyCode::End);
+    crate::assert_shows(&model, "▸ Other");
+    assert!(press(&mut model, KeyCode::Enter).is_empty());
+    crate::assert_shows(&model, "What do you call the application?");
+    key(&mut model, KeyCode::Esc);
+    crate::assert_shows(&model, "▸ Other");
+
+    type_text(&mut model, "\nmilvus");
+    let client = submit(&mut model);
+    assert_eq!(client.label(), "etcdctl-milvus");
+    succeed(&mut model, &client);
+    snapshot("connect-other", model);
 }
 
 #[test]

@@ -33,8 +33,8 @@ pub struct Connect {
     focus: Focus<Control>,
     /// A finding advised new files for an application when the page was opened.
     is_repair: bool,
-    /// The page asks for a name, to connect another application of this kind.
-    naming: Option<Application>,
+    /// The page asks for the name of an application.
+    naming: Option<Naming>,
     name: Field,
     /// The client whose key the front end is looking for, before the user confirms.
     previewed: Option<Client>,
@@ -47,9 +47,39 @@ pub struct Connect {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Control {
     Client(Client),
+    /// The last entry of the list, for an application that has no kind of its own.
+    Other,
     Name,
     Connect,
     AddAnother,
+}
+
+const OTHER_TITLE: &str = "Other";
+
+/// What the user is naming.
+#[derive(Clone, Copy, Debug)]
+enum Naming {
+    /// A further application of this kind.
+    Another(Application),
+    /// The application of [`Control::Other`]. It gets the files of etcdctl.
+    Other,
+}
+
+impl Naming {
+    fn kind(self) -> Application {
+        match self {
+            Self::Another(kind) => kind,
+            Self::Other => Application::Etcdctl,
+        }
+    }
+
+    /// The entry of the list that has led here.
+    fn entry(self) -> Control {
+        match self {
+            Self::Another(kind) => Control::Client(kind.into()),
+            Self::Other => Control::Other,
+        }
+    }
 }
 
 /// The client whose files are wrong, or else expire first.
@@ -82,8 +112,15 @@ impl Connect {
     fn selected(&self, cx: &Context, live: &Live) -> Option<Client> {
         match self.selected_entry(cx, live) {
             Some(Control::Client(client)) => Some(client),
-            _ => self.naming.map(Client::from),
+            Some(Control::Other) => Some(Naming::Other.kind().into()),
+            _ => self.naming.map(|naming| naming.kind().into()),
         }
+    }
+
+    /// Whether the entry for any other application is selected, or is being named.
+    fn is_on_other(&self, cx: &Context, live: &Live) -> bool {
+        self.naming.map(Naming::entry).or_else(|| self.selected_entry(cx, live))
+            == Some(Control::Other)
     }
 
     /// The change that the selected application may need first.
@@ -105,6 +142,7 @@ impl Connect {
             let title = client.to_string();
             controls = controls.entry(Control::Client(client), title, "");
         }
+        controls = controls.entry(Control::Other, OTHER_TITLE, "");
 
         // A repair can open the page before the check has named its application.
         if self.is_repair && !applications::are_checked(live) && self.focus.get().is_none() {
@@ -227,8 +265,9 @@ impl Form<Live> for Connect {
         let Some(mut client) = self.selected(cx, live).filter(|_| is_idle) else {
             return Vec::new();
         };
-        if *id == Control::AddAnother {
-            self.naming = Some(client.kind);
+        let is_other = self.is_on_other(cx, live);
+        if self.naming.is_none() && (is_other || *id == Control::AddAnother) {
+            self.naming = Some(if is_other { Naming::Other } else { Naming::Another(client.kind) });
             self.focus.set(Control::Name);
             return Vec::new();
         }
@@ -251,7 +290,10 @@ impl Form<Live> for Connect {
 impl Page<Live> for Connect {
     fn question(&self, _: &Context, _: &Live) -> Option<Question> {
         Some(match self.naming {
-            Some(kind) => Question::new(format!("What do you call the other {kind}?")),
+            Some(Naming::Another(kind)) => {
+                Question::new(format!("What do you call the other {kind}?"))
+            }
+            Some(Naming::Other) => Question::new("What do you call the application?"),
             None => Question::new("Which application do you want to connect?"),
         })
     }
@@ -292,7 +334,9 @@ impl Page<Live> for Connect {
         }
         let Some(client) = self.selected(cx, live) else { return String::new() };
 
-        if self.naming.is_some() || self.focused(cx, live) == Some(Control::AddAnother) {
+        if self.is_on_other(cx, live) {
+            "A name, such as milvus, gives the application its own certificate.".to_owned()
+        } else if self.naming.is_some() || self.focused(cx, live) == Some(Control::AddAnother) {
             format!("A name, such as billing, gives another {} its own certificate.", client.kind)
         } else if client.kind.uses_kubeadm()
             && let Some(version) = kubernetes::refused(cx)
@@ -315,9 +359,9 @@ impl Page<Live> for Connect {
     ) -> Vec<Effect> {
         match (command, self.naming) {
             (Command::Quit | Command::Interrupt, _) => vec![Effect::Exit(Exit::Quit)],
-            (Command::Back, Some(kind)) => {
+            (Command::Back, Some(naming)) => {
                 self.naming = None;
-                self.focus.set(Control::Client(kind.into()));
+                self.focus.set(naming.entry());
                 Vec::new()
             }
             // The repair may have another step, such as dropping the old CA.
@@ -340,6 +384,8 @@ impl Page<Live> for Connect {
         self.is_repair = fixes::find(cx, live, FixKind::Connect).is_some();
         if self.is_repair {
             self.focus.reset();
+        } else if self.is_on_other(cx, live) {
+            self.focus.set(Control::Other);
         } else if let Some(client) = self.selected(cx, live) {
             self.focus.set(Control::Client(client));
         }
@@ -357,6 +403,7 @@ impl Page<Live> for Connect {
 
     fn draw_sidebar(&self, cx: &Context, live: &Live, _: &Theme, writer: &mut RowWriter<'_>) {
         let Some(client) = self.selected(cx, live) else { return };
+        let name = if self.is_on_other(cx, live) { " --name NAME" } else { "" };
         let mut lines =
             if client.kind.uses_kubeadm() { kubernetes::refusal(cx.version()) } else { Vec::new() };
         lines.extend([
@@ -367,7 +414,7 @@ impl Page<Live> for Connect {
              days before it expires.".to_owned(),
             String::new(),
             "The command can also choose the folder, the paths and the validity:".to_owned(),
-            format!("  {}", client.command(&cx.cluster_arg())),
+            format!("  {}{name}", client.command(&cx.cluster_arg())),
         ]);
         sidebar::paragraphs(writer, &lines);
     }

@@ -2,7 +2,7 @@
 
 use ratatui::text::{Line, Span};
 
-use super::{Connect, Control};
+use super::{Connect, Control, Naming, OTHER_TITLE};
 use crate::{
     base::words::capitalize,
     logic::{
@@ -17,7 +17,7 @@ use crate::{
     pki::inspect::SOON,
     ui::screen::{
         cluster::{Live, live::applications},
-        frame::{Context, FormView},
+        frame::{Context, Form, FormView},
         kit::{
             Panel, RowWriter, Theme,
             panel::{FRAME_COLUMNS, FRAME_ROWS},
@@ -34,40 +34,54 @@ pub(super) fn draw(
     mut writer: RowWriter<'_>,
 ) {
     let form = FormView::new(page, cx, live, theme);
-    if let Some(kind) = page.naming {
+    if let Some(naming) = page.naming {
         let write =
             |writer: &mut RowWriter<'_>| form.field(writer, &Control::Name, "Name", &page.name);
         let rows = Panel::measure(&mut writer, write);
-        let panel = Panel::new(format!("Another {kind}")).active(form.is_active());
+        let title = match naming {
+            Naming::Another(kind) => format!("Another {kind}"),
+            Naming::Other => "Other application".to_owned(),
+        };
+        let panel = Panel::new(title).active(form.is_active());
         return write(&mut panel.around(theme, &mut writer, rows));
     }
 
     let offer =
         offer_lines(page, cx, live, theme, writer.width().saturating_sub(FRAME_COLUMNS.into()));
     let offer_rows = if offer.is_empty() { 0 } else { offer.len() + 1 };
-    let clients = page.clients(live);
+    let entries = entries(page, cx, live, theme);
     let room = writer.rows_left().saturating_sub(offer_rows + usize::from(FRAME_ROWS));
     let panel = Panel::new("Applications").active(form.is_active());
-    let mut list = panel.around(theme, &mut writer, clients.len().min(room));
+    let mut list = panel.around(theme, &mut writer, entries.len().min(room));
 
-    let widest = clients.iter().map(|client| text::width(&client.to_string())).max();
+    let widest = entries.iter().map(|(_, title, _)| text::width(title)).max();
     let width = widest.unwrap_or_default().min(list.width() / 3);
-    let selected = page.selected(cx, live);
-    let index = clients.iter().position(|client| Some(client) == selected.as_ref());
-    let visible = list.visible(clients.len(), index.unwrap_or_default(), 0);
-    for client in clients.iter().take(visible.end).skip(visible.start) {
-        let title = text::pad_to_width(&text::fit(&client.to_string(), width), width);
-        form.styled_entry(
-            &mut list,
-            &Control::Client(client.clone()),
-            &title,
-            state(page, client, cx, live, theme),
-        );
+    let selected = page.selected_entry(cx, live);
+    let index = entries.iter().position(|(id, ..)| Some(id) == selected.as_ref());
+    let visible = list.visible(entries.len(), index.unwrap_or_default(), 0);
+    for (id, title, description) in entries.into_iter().take(visible.end).skip(visible.start) {
+        let title = text::pad_to_width(&text::fit(&title, width), width);
+        form.styled_entry(&mut list, &id, &title, description);
     }
 
     if !offer.is_empty() {
         Panel::new("Access").joined(true).around(theme, &mut writer, offer.len()).lines(offer);
     }
+}
+
+/// The rows of the list, each with its title and its description.
+fn entries(
+    page: &Connect,
+    cx: &Context,
+    live: &Live,
+    theme: &Theme,
+) -> Vec<(Control, String, Vec<Span<'static>>)> {
+    let clients = page.clients(live).into_iter().map(|client| {
+        let (title, state) = (client.to_string(), state(page, &client, cx, live, theme));
+        (Control::Client(client), title, state)
+    });
+    let summary = theme.muted("such as Milvus: three files and the URLs");
+    clients.chain([(Control::Other, OTHER_TITLE.to_owned(), vec![summary])]).collect()
 }
 
 fn offer_lines(
