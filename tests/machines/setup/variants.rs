@@ -100,6 +100,8 @@ pub(crate) fn the_lab_is_set_up_and_grows_without_the_list_of_universe(lab: &Lab
     // quorate would know the version of Debian's package without apt.
     lab.run_on_all("printf 'ID=ubuntu\\nVERSION_ID=\"26.04\"\\n' >/etc/os-release\n");
 
+    // A lab's file has no such table.
+    cluster.edit("[backup]\nschedule = \"none\"\n", "");
     cluster.nodes = vec![N1, N2];
     cluster.run(&["up"]).assert_exit(0).assert_prints("Ubuntu 26.04");
     cluster.nodes.push(N3);
