@@ -9,7 +9,7 @@ use openssl::{
     pkey::PKey,
     stack::Stack,
     x509::{
-        X509, X509StoreContext,
+        X509, X509StoreContext, X509StoreContextRef,
         extension::{BasicConstraints, KeyUsage},
         store::X509StoreBuilder,
     },
@@ -55,7 +55,7 @@ fn openssl_accepts(dir: &TempDir, ca_file: &str) -> bool {
     }
     let (member, chain) = (certificate(dir, "kubernetes.pem"), Stack::new().unwrap());
     let mut context = X509StoreContext::new().unwrap();
-    context.init(&store.build(), &member, &chain, |context| context.verify_cert()).unwrap()
+    context.init(&store.build(), &member, &chain, X509StoreContextRef::verify_cert).unwrap()
 }
 
 #[test]
