@@ -5,6 +5,7 @@ mod combined_faults;
 mod decisions;
 mod elections;
 mod firewall;
+mod handover;
 mod observation;
 mod start_over;
 

@@ -4,7 +4,7 @@
 const PROGRAMS: &str = "${EDITOR:-vi} apt apt-cache apt-get apt-mark cat chattr chgrp chmod chown cp curl date df dmesg dnf dpkg du \
     echo etcd etcdctl etcdutl export findmnt firewall-cmd firewall-offline-cmd for getent hostname ip iptables-save journalctl kill ls lsattr \
     mkdir mount mv namei nft nmcli openssl patronictl ping printf quorate restorecon rm sed sh ss ssh ssh-keygen \
-    sudo sysctl systemctl timedatectl timeout top ufw umount vmstat";
+    sudo sysctl systemctl test timedatectl timeout top ufw umount vmstat";
 
 /// The placeholders whose value is a command, or a text that can contain one.
 const COMMAND_PLACEHOLDERS: [&str; 7] =
