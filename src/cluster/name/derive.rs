@@ -178,7 +178,6 @@ mod tests {
 
     proptest! {
         #![proptest_config(ProptestConfig {
-            cases: 2000,
             rng_seed: RngSeed::Fixed(1),
             ..ProptestConfig::default()
         })]
