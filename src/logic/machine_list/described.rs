@@ -109,8 +109,8 @@ impl HostList {
 
     /// A different member name for each host that has a name.
     fn member_names(&self) -> Vec<String> {
-        let named = self.hosts.iter().filter(|host| host.has_name());
-        let mut names = numbered_names(named.map(|host| short_name(&host.name))).into_iter();
+        let hosts = self.hosts.iter().filter(|host| host.has_name());
+        let mut names = numbered_names(hosts.map(|host| short_name(&host.name))).into_iter();
         let name = |host: &DescribedHost| host.has_name().then(|| names.next()).flatten();
         self.hosts.iter().map(name).map(|name| name.map_or_default(String::from)).collect()
     }

@@ -2,13 +2,14 @@ use std::{path::PathBuf, sync::Arc};
 
 use super::*;
 use crate::{
-    cluster::{ClusterId, Etcd, MemberId, Release, file::tests::lab},
+    cluster::{ClusterId, Etcd, EtcdVersion, MemberId, Release, file::tests::lab},
     logic::{
         findings::Severity,
         steps::{ExistingCluster, NodeFiles, NodeInputs, install},
         survey::{
             Answer, Facts,
             facts::OtherDataDir,
+            observation::KnownMember,
             obstacles::{LocalUnit, Override},
             readiness::Readiness,
         },
@@ -44,12 +45,19 @@ fn a_host_with_another_members_name_is_the_wrong_machine_unless_it_runs_its_own_
     let (cluster, inputs) = (lab(), NodeInputs::default());
     let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
     for (name, key) in [("ICC_etcd_1", Key::OTHER_HOSTNAME), ("ICC_etcd_2", Key::WRONG_MACHINE)] {
-        let mut answer = crate::logic::status::tests::status(&[Ok(true)]).members.remove(0);
-        answer.response.as_mut().unwrap().members[0].name = name.to_owned();
+        let (id, version) = (MemberId(1), EtcdVersion::new(3, 5, 37));
+        let mut answer = MemberAnswer::new("local".parse().unwrap(), ClusterId(1), id, version);
+        answer.members = vec![KnownMember {
+            id,
+            name: name.to_owned(),
+            peer_urls: Vec::new(),
+            client_urls: Vec::new(),
+            learner: false,
+        }];
         let stopped =
             Facts { hostname: "icc-etcd-2".to_owned(), ..Facts::assumed(Release::Bookworm) };
         let mut running = stopped.clone();
-        running.queries.running = crate::logic::survey::Answer::Found(answer.response.unwrap());
+        running.queries.running = Answer::Found(answer);
         let setting = format!("ETCD_NAME={}", name.to_lowercase().replace('_', "-"));
 
         for facts in &[running, Facts { settings_lines: [setting].into(), ..stopped }] {
