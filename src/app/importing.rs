@@ -150,10 +150,7 @@ impl PendingImport {
                 let Finding { headline, cause, remedy, .. } = repair.finding();
                 let mut sentences = vec![headline, cause, remedy];
                 if repair.fixes().is_empty() {
-                    sentences.push(format!(
-                        "Then `quorate plan {} --live` shows the next step.",
-                        loaded.argument()
-                    ));
+                    sentences.push(next_step(&loaded.argument()));
                 }
                 sentences.extend((!has_keys).then_some(works));
                 sentences
@@ -171,7 +168,9 @@ impl PendingImport {
     /// A sentence on what it takes for quorate to change the cluster.
     fn describe_changes(&self, cluster: &str) -> String {
         if let Some(hindrance) = self.found.hindrance.clone() {
-            hindrance.for_cluster(cluster).with_remedy()
+            let has_commands = !hindrance.manual_steps().is_empty();
+            let advice = hindrance.for_cluster(cluster).with_remedy();
+            if has_commands { format!("{advice} {}", next_step(cluster)) } else { advice }
         } else if self.found.needs_tls_move {
             format!("Changes need the move to TLS: `quorate enable-tls {cluster}` shows the way.")
         } else if let Some(why) = &self.found.obstacle {
@@ -182,6 +181,10 @@ impl PendingImport {
             format!("`quorate plan {cluster} --live` shows what `up` would change.")
         }
     }
+}
+
+fn next_step(cluster: &str) -> String {
+    format!("Then `quorate plan {cluster} --live` shows the next step.")
 }
 
 /// Asks the `members` as `status` does, with the logins that have found them. Returns the first

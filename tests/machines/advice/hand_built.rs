@@ -57,7 +57,7 @@ const IMPOSSIBLE: [Pair; 7] = [
 /// The gate runs the first case with each pair.
 const IN_GATE: [Pair; 3] = [["expired", "one"], ["unstarted", "one"], ["scheme", "three"]];
 /// The most answers that a case may need. Three members get their units one after another.
-const MAX_STEPS: usize = 6;
+const MAX_STEPS: usize = 7;
 
 /// One etcd that the user wants to grow: `STATE`, `SOURCE`, `SETTINGS`, `BOOT` and `OTHERS`. The
 /// package can be `untouched`, and its unit `masked`. The other two machines are `unlisted` in the
