@@ -108,6 +108,8 @@ describe_access() {
 }
 
 describe_program() {
+  # These programs replace themselves with etcd, and an update of theirs needs no restart.
+  case ${program##*/} in sh | bash | dash | env | nice | ionice | chrt | taskset | numactl) say program same && return ;; esac
   if [ "/proc/$pid/exe" -ef "$program" ] || cmp -s "/proc/$pid/exe" "$program"; then
     say program same
   # A start script is never the process.
