@@ -2,9 +2,16 @@
 
 use crate::computer::{Computer, StandIn};
 
-/// Like sudo-rs, this ignores `-E`, and passes on no variable of the caller's.
-const SUDO_RS: StandIn<'_> =
-    ("sudo", r#"echo "$*" >>~/calls; [ "$1" != -E ] || shift; exec env -i "PATH=$PATH" "$@""#);
+/// Like sudo-rs, this ignores `-E`, and passes on only the variables that `--preserve-env` names.
+const SUDO_RS: StandIn<'_> = (
+    "sudo",
+    r#"echo "$*" >>~/calls; kept=
+    while :; do
+      case $1 in -E) ;; --preserve-env=*) kept="$kept ${1#*=}=$(printenv "${1#*=}")" ;; *) break ;; esac
+      shift
+    done
+    exec env -i "PATH=$PATH" $kept "$@""#,
+);
 
 /// Like cargo-deb, this takes only the binary from another target folder.
 const CARGO_DEB: StandIn<'_> = (
@@ -21,9 +28,10 @@ fn the_tests_get_their_variables_through_sudo_rs_and_no_secret_is_an_argument() 
     let computer = Computer::debian(&[SUDO_RS]);
     let output = computer.output_of(
         "QUORATE_RECORDS='my records' CARGO_MANIFEST_DIR=/src CARGO_REGISTRY_TOKEN=secret \
-         PASSWORD=secret scripts/testing/as-root sh -c 'echo \"$QUORATE_RECORDS,$CARGO_MANIFEST_DIR\"'",
+         PASSWORD=secret ftp_proxy=http://me:secret@127.0.0.1 \
+         scripts/testing/as-root sh -c 'echo \"$QUORATE_RECORDS,$CARGO_MANIFEST_DIR,$ftp_proxy\"'",
     );
-    assert_eq!(output, "my records,/src\n");
+    assert_eq!(output, "my records,/src,http://me:secret@127.0.0.1\n");
     assert!(!computer.calls().contains("secret"), "{}", computer.calls());
 }
 
