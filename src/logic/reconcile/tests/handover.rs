@@ -6,6 +6,7 @@ use crate::logic::{findings::Fix, steps::NodeFiles, survey::process::Launch};
 /// Five serving members that someone else's flags have started.
 fn foreign(change: impl FnOnce(&mut World)) -> World {
     let mut world = serving(|_| ());
+    world.set_target_version("3.4.23");
     world.run();
     for facts in world.nodes() {
         facts.process.as_mut().unwrap().ignores_env_file = true;

@@ -37,6 +37,7 @@ impl Third {
             facts.queries.silent_peers = Answer::Found(silent.cloned().collect());
             facts.queries.running = Answer::Found(MemberAnswer {
                 serves_reads: true,
+                leader: Some(MemberId(1)),
                 members: list.to_vec(),
                 ..MemberAnswer::new("n".parse().unwrap(), ClusterId(9), MemberId(n), VERSION)
             });
@@ -118,7 +119,11 @@ fn the_one_that_differs_from_the_other_two_is_corrected() {
     ] {
         let advice = repair(&third.cluster()).unwrap().finding();
         assert!(both_values.iter().all(|value| advice.headline.contains(value)), "{advice:?}");
-        assert!(advice.remedy.contains(&command), "{command}: {}", advice.remedy);
+        assert!(
+            advice.remedy.replace(r"\\", r"\").contains(&command),
+            "{command}: {}",
+            advice.remedy
+        );
     }
 }
 
