@@ -418,7 +418,14 @@ pub fn unlisted_member(extra: &KnownMember, members: &[KnownMember]) -> Diagnosi
     if !extra.name.is_empty() {
         let host = extra.peer_urls.first().and_then(|url| host_of(url));
         let address = host.unwrap_or(&url);
-        return found(Key::UNLISTED_MEMBER, None, values!(member = extra.name, address = address));
+        if extra.name.parse::<MemberName>().is_ok() {
+            let values = values!(member = extra.name, address = address);
+            return found(Key::UNLISTED_MEMBER, None, values);
+        }
+        // Neither the cluster file nor a command line could have that name as it is.
+        let values = values!(member = extra.id, address = address);
+        return found(Key::UNLISTED_MEMBER, None, values)
+            .with_evidence(vec![format!("its name: {}", extra.name)]);
     }
     if extra.learner {
         return unstarted_learner(extra);

@@ -169,7 +169,9 @@ impl<'a> UnmanagedNodes<'a> {
         if let [added] = others.as_slice()
             && added.name.is_empty()
         {
-            // The new member could not reach a peer that is listed at the wrong URL.
+            if let Some(advice) = self.alone_until_listed(node, &command) {
+                return Some(advice);
+            }
             if let Some(waiting) = self.nodes().find(|other| other.is(added))
                 && self.disagreements().is_empty()
             {

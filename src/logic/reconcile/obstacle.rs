@@ -127,6 +127,9 @@ fn in_unit(facts: &Facts, process: &Process) -> Option<Obstacle> {
     } else if let Some(unit) = &process.shared_unit {
         let why = format!("it runs inside {unit}, which is not etcd's own unit");
         Obstacle::new(ObstacleKind::SharedUnit, why, unit)
+    } else if let Some(unit) = process.launch.as_ref().and(process.unit.as_ref()) {
+        let why = format!("{unit} is a transient unit, which systemd forgets once etcd stops");
+        Obstacle::new(ObstacleKind::SharedUnit, why, unit)
     } else if let Some(part) = process.unreadable.first() {
         let why = format!("{part} in its configuration would be lost");
         Obstacle::new(ObstacleKind::UnreadableConfiguration, why, part)

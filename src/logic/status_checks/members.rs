@@ -128,7 +128,9 @@ fn membership(observed: &Observed<'_>) -> Vec<Diagnosis> {
     let in_file = &polled.members;
     let listed = status.member_list();
     let is_same = |member: &Member, entry: &KnownMember| {
-        entry.name == member.name.as_str() || entry.peer_urls.contains(&member.address.peer_url())
+        entry.name == member.name.as_str()
+            || entry.peer_urls.contains(&member.address.peer_url())
+            || (entry.may_be_called(&member.name) && entry.is_at(member))
     };
 
     let added = in_file.iter().filter(|member| !listed.iter().any(|entry| is_same(member, entry)));

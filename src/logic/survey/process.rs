@@ -43,7 +43,7 @@ pub struct Process {
     pub unit: Option<String>,
     /// A login session, or another program's service, that contains the process. Never stop it.
     pub shared_unit: Option<String>,
-    /// Read only if it has no unit of its own.
+    /// Read only if it has no unit of its own, or one from `systemd-run`, which ends with it.
     pub launch: Option<Launch>,
     /// Keyed by variable name, such as `ETCD_NAME`.
     pub settings: BTreeMap<String, String>,

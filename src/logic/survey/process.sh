@@ -70,7 +70,9 @@ describe_process() {
     sed -z -n 's/\n/ /g; s/^ETCD_/process-env &/p' "/proc/$main/environ"
   } | tr '\0' '\n')
   echo "$started"
-  [ -n "$own_unit" ] || echo "process-launch $(stat -c %U "/proc/$main") $(readlink "/proc/$main/cwd")"
+  if [ -z "$own_unit" ] || [ -e "/run/systemd/transient/$own_unit" ]; then
+    echo "process-launch $(stat -c %U "/proc/$main") $(readlink "/proc/$main/cwd")"
+  fi
   config=
   case $started in *config-file* | *CONFIG_FILE=?*)
     file=$(setting config-file ETCD_CONFIG_FILE)

@@ -112,8 +112,9 @@ impl<'a> UnmanagedNodes<'a> {
             node.has_host_of(*url) && listeners.iter().any(|listener| covers(*listener, *url))
         };
         let can_advertise = advertised.iter().any(|url| accepts(url) && !url.is_loopback());
-        // A new member finds its entry by the URL that it advertises.
-        if node.has_lost_data() && !is_advertised && can_advertise {
+        // A new member finds its entry by the URL that it advertises. No peer can use loopback.
+        let needs_own_url = node.has_lost_data() || listed.iter().all(|url| url.is_loopback());
+        if needs_own_url && !is_advertised && can_advertise {
             return Some(Outlier::List);
         }
 

@@ -39,6 +39,16 @@ impl<'a> UnmanagedNodes<'a> {
         Some(advice.with_evidence(started.iter().skip(1).map(|one| one.describe()).collect()))
     }
 
+    /// The only member with data is listed where the new one cannot reach it. It needs a quorum to
+    /// correct that, which the `command` gives it.
+    pub(super) fn alone_until_listed(&self, node: Node<'a>, command: &str) -> Option<Diagnosis> {
+        let is_own =
+            |one: &Disagreement<'_>| one.node.name == node.name && one.outlier == Outlier::List;
+        let own = self.disagreements().into_iter().find(is_own)?;
+        let values = values!(subject = node.name, command = command);
+        Some(listed_elsewhere(own).with_variant(Variant::REPAIR_FIRST_ALONE, values))
+    }
+
     /// A member that was added with another URL than its settings have.
     fn readdress_and_join(&self, added: Disagreement<'a>) -> Option<Diagnosis> {
         let (helper, etcd) = self.serving()?;

@@ -1,4 +1,4 @@
-//! The unit for an etcd that was started from a shell or by another program.
+//! The unit for an etcd that was started from a shell, by `systemd-run` or by another program.
 
 use itertools::Itertools;
 
@@ -18,9 +18,13 @@ const UNIT: &str = "etcd-own.service";
 pub(super) fn install(process: &Process, has_quorum: bool) -> Option<String> {
     let lines = unit_lines(process.launch.as_ref()?, &process.executable);
     let Process { pid, executable, .. } = process;
+    let stop = match &process.unit {
+        Some(transient) => format!("systemctl stop {}", quote(transient)),
+        None => format!("kill {pid} && tail --pid {pid} -f /dev/null"),
+    };
     Some(format!(
         "test -x {} && kill -0 {pid} && printf '%s\\n' {} >/etc/systemd/system/{UNIT} && systemctl daemon-reload && \
-         kill {pid} && tail --pid {pid} -f /dev/null && systemctl enable --now{} {UNIT}",
+         {stop} && systemctl enable --now{} {UNIT}",
         quote(executable),
         lines.iter().map(|line| quote(line)).join(" "),
         if has_quorum { "" } else { " --no-block" }

@@ -146,6 +146,9 @@ follow_on_machines() {
   done
 }
 
+# A member that an import has renamed is still the same member.
+knows_all_members() { ! quorate status icc-etcd -q 2>&1 | grep 'not in the cluster'; }
+
 # names_cause FILE
 names_cause() {
   case $STATE in
