@@ -169,7 +169,7 @@ impl<'a> UnmanagedNodes<'a> {
         if let [added] = others.as_slice()
             && added.name.is_empty()
         {
-            if let Some(advice) = self.alone_until_listed(node, &command) {
+            if let Some(advice) = self.alone_until_listed(node, added) {
                 return Some(advice);
             }
             if let Some(waiting) = self.nodes().find(|other| other.is(added))

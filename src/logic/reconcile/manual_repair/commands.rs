@@ -203,6 +203,24 @@ pub(super) fn update_as_anchor(
     )
 }
 
+/// Drops the member that was `added`, updates the list, and adds that member again.
+pub(super) fn update_alone(
+    service: &Service,
+    updates: &[Update<'_>],
+    added: &KnownMember,
+) -> String {
+    let endpoint = service.etcd.urls("ETCD_ADVERTISE_CLIENT_URLS").next();
+    let needs_login = service.has_authentication == Some(true);
+    format!(
+        "{}; {} && {} && {} member add new-member --peer-urls {}",
+        export_for(service, endpoint.unwrap_or(DEFAULT_CLIENT_URL), service.version, needs_login),
+        continue_alone(service),
+        update_members(service, updates),
+        etcdctl(service),
+        quote(&added.peer_urls.join(","))
+    )
+}
+
 /// etcd refuses a URL that another member has, so members that swap addresses give theirs up first.
 fn update_members<'a>(
     service: &Service,

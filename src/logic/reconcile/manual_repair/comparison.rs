@@ -68,7 +68,8 @@ impl<'a> UnmanagedNodes<'a> {
         let is_twin = |other: Node<'_>| {
             other.name != node.name && other.service.owner() == Some((id, cluster))
         };
-        (!(is_local && has_no_peer) && !self.nodes().any(is_twin)).then_some(entry)
+        let is_exempt = (is_local && has_no_peer) || self.nodes().any(is_twin);
+        (!is_exempt).then_some(entry)
     }
 
     /// The member that has been added, but has never started, if it is meant for this node.

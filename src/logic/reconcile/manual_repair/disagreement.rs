@@ -10,7 +10,10 @@ use super::{
 use crate::{
     base::words::list,
     cluster::{quorum, url::Url},
-    logic::findings::{Diagnosis, Key, Variant, found, values},
+    logic::{
+        findings::{Diagnosis, Key, Variant, found, values},
+        survey::observation::KnownMember,
+    },
 };
 
 impl<'a> UnmanagedNodes<'a> {
@@ -39,13 +42,18 @@ impl<'a> UnmanagedNodes<'a> {
         Some(advice.with_evidence(started.iter().skip(1).map(|one| one.describe()).collect()))
     }
 
-    /// The only member with data is listed where the new one cannot reach it. It needs a quorum to
-    /// correct that, which the `command` gives it.
-    pub(super) fn alone_until_listed(&self, node: Node<'a>, command: &str) -> Option<Diagnosis> {
+    /// The only member with data is listed where the new one cannot reach it. It has no quorum
+    /// to correct that until the `added` member is gone.
+    pub(super) fn alone_until_listed(
+        &self,
+        node: Node<'a>,
+        added: &KnownMember,
+    ) -> Option<Diagnosis> {
         let is_own =
             |one: &Disagreement<'_>| one.node.name == node.name && one.outlier == Outlier::List;
         let own = self.disagreements().into_iter().find(is_own)?;
-        let values = values!(subject = node.name, command = command);
+        let command = commands::update_alone(node.service, &updates(&[own]), added);
+        let values = values!(other = node.name, command = command);
         Some(listed_elsewhere(own).with_variant(Variant::REPAIR_FIRST_ALONE, values))
     }
 
@@ -159,15 +167,14 @@ impl<'a> Disagreement<'a> {
             let command = commands::replace(node.service, &old, &new)?;
             Some(values!(subject = node.name, command = command, old = old, new = new))
         });
-        Some(match replacement {
-            Some(values) => advice.with_variant(Variant::REPAIR_FIRST_REPLACE, values),
-            None => {
-                let edit = commands::edit_settings(node.service);
-                let apply = commands::apply_edit(node.service);
-                let values = values!(subject = node.name, commands = edit, command = apply);
-                advice.with_variant(Variant::REPAIR_FIRST_EDIT, values)
-            }
-        })
+        if let Some(values) = replacement {
+            return Some(advice.with_variant(Variant::REPAIR_FIRST_REPLACE, values));
+        }
+
+        let edit = commands::edit_settings(node.service);
+        let apply = commands::apply_edit(node.service);
+        let values = values!(subject = node.name, commands = edit, command = apply);
+        Some(advice.with_variant(Variant::REPAIR_FIRST_EDIT, values))
     }
 
     /// The listed URL, if the member can run there once more, and the other `nodes` can dial it.

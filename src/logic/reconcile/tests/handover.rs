@@ -41,8 +41,8 @@ fn takeover(mut world: World) -> (Vec<String>, bool) {
     let file = NodeFiles::placeholder("/key.pem".into(), Arc::default());
     let files = world.surveys.keys().map(|name| (name.clone(), file.clone())).collect();
     let found = takeover_offer(world.inputs(&digest), &files, &world.surveys, &[]);
-    let mut fixes = found.iter().flat_map(Diagnosis::fixes);
-    let is_offered = fixes.any(|fix| matches!(fix, Fix::TakeOver { .. }));
+    let mut offers = found.iter().flat_map(Diagnosis::fixes);
+    let is_offered = offers.any(|fix| matches!(fix, Fix::TakeOver { .. }));
     (found.into_iter().map(|finding| finding.key).collect(), is_offered)
 }
 

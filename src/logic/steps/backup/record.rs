@@ -213,15 +213,12 @@ mod tests {
     #[test]
     fn a_restored_revision_has_at_most_14_digits() {
         let package = Some(EtcdVersion::new(3, 4, 23));
-        for facts in [
-            Facts::default(),
-            with_data(9, Facts::default()),
-            // These records had no effect.
-            with_data(9, with_legacy_record()),
-            Facts { installed: package, ..with_legacy_record() },
-        ] {
-            assert_eq!(restored_revision(facts, 5), 18_000_000_000_000);
-        }
+        let check = |facts| assert_eq!(restored_revision(facts, 5), 18_000_000_000_000);
+        check(Facts::default());
+        check(with_data(9, Facts::default()));
+        // These records had no effect.
+        check(with_data(9, with_legacy_record()));
+        check(Facts { installed: package, ..with_legacy_record() });
     }
 
     #[test]
