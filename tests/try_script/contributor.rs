@@ -7,7 +7,7 @@ const SUDO_RS: StandIn<'_> = (
     "sudo",
     r#"echo "$*" >>~/calls; kept=
     while :; do
-      case $1 in -E) ;; --preserve-env=*) kept="$kept ${1#*=}=$(printenv "${1#*=}")" ;; *) break ;; esac
+      case $1 in -E) ;; --preserve-env=*) eval "kept=\"\$kept ${1#*=}=\$${1#*=}\"" ;; *) break ;; esac
       shift
     done
     exec env -i "PATH=$PATH" $kept "$@""#,
