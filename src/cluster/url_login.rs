@@ -149,9 +149,19 @@ fn logins(text: &str) -> impl Iterator<Item = Range<usize>> {
     text.match_indices(SCHEME_END).filter_map(move |(at, _)| {
         let (before, after) = text.split_at(at + SCHEME_END.len());
         let rest = after.split(SCHEME_END).next()?.split(ends_url).next()?;
+        let is_followed = after.strip_prefix(rest).is_some_and(|next| next.starts_with(SCHEME_END));
+        let rest = if is_followed { without_next_member(rest) } else { rest };
         let login = login_of(rest).filter(|login| is_secret(before, login))?;
         Some(before.len()..before.len() + login.len())
     })
+}
+
+/// In `initial-cluster`, a URL's port is followed by `,NAME=https`, and that name can have an `@`.
+fn without_next_member(rest: &str) -> &str {
+    let Some((url, next)) = rest.rsplit_once(',') else { return rest };
+    let has_port = url.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
+    let name = next.strip_suffix("=https").or_else(|| next.strip_suffix("=http"));
+    if has_port && name.is_some_and(|name| !name.contains(['/', '?', '#'])) { url } else { rest }
 }
 
 fn typed_login(line: &str) -> Option<Range<usize>> {
@@ -198,6 +208,8 @@ mod tests {
         for (text, expected) in [
             ("https://jo:secret@m.example/a@b", "https://…@m.example/a@b"),
             ("https://jo:se@cr,et@m.example", "https://…@m.example"),
+            ("a=http://u:p@m:80,b@n=http://n:80", "a=http://…@m:80,b@n=http://n:80"),
+            ("http://jo:1,2@m/?to=http://n", "http://…@m/?to=http://n"),
             ("http://jo:/secret@m/etcd", "http://…@m/etcd"),
             ("ftp://jo:se/cret@m.example/etcd", "ftp://…@m.example/etcd"),
             ("a http://token@m:80/x b 'http://u:p@n'", "a http://…@m:80/x b 'http://…@n'"),
@@ -212,6 +224,7 @@ mod tests {
         for text in [
             "root@n1",
             "ssh://root@n1",
+            "etcd@a=https://a:2380,etcd@b=https://b:2380",
             "https://m:80/a@b",
             "https://[::1]/a@b",
             "https://m root@n1",
