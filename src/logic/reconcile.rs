@@ -99,8 +99,7 @@ impl KnownCluster {
         &self,
         surveys: &BTreeMap<MemberName, SurveyedNode>,
     ) -> BTreeMap<MemberName, IpAddr> {
-        let is_taken_over =
-            |node: &SurveyedNode| node.facts.was_set_up() && !node.facts.is_foreign();
+        let is_taken_over = |node: &SurveyedNode| node.facts.is_managed();
         let mut listeners = self.client_listeners.clone();
         listeners.retain(|name, _| !surveys.get(name).is_some_and(is_taken_over));
         listeners

@@ -36,8 +36,7 @@ pub(super) fn hindrance(
 
 /// The fault that the owner has to repair first. quorate repairs the members that it manages.
 pub fn fault(surveys: &Surveys) -> Option<Diagnosis> {
-    let is_managed = |node: &SurveyedNode| node.facts.was_set_up() && !node.facts.is_foreign();
-    if surveys.values().any(is_managed) {
+    if surveys.values().any(|node| node.facts.is_managed()) {
         return None;
     }
     UnmanagedNodes::of(surveys).repair().or_else(|| manual_repair::masked_unit(surveys))

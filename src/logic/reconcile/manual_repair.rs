@@ -44,7 +44,7 @@ impl<'a> Node<'a> {
 
     fn is(self, entry: &KnownMember) -> bool {
         self.service.owner().is_some_and(|(id, _)| id == entry.id)
-            || entry.peer_urls.iter().any(|url| Some(url.as_str()) == self.service.peer_url())
+            || self.service.peer_url().is_some_and(|url| entry.has_peer_url(url))
     }
 
     /// Only the next write raises the alarm, also after someone has cleared it too early.

@@ -1,5 +1,5 @@
-//! Machines that are being added to the cluster. Until they vote, they are no members that could be
-//! down.
+//! Machines that are being added to the cluster. They do not count as down until they have
+//! had a vote.
 
 use super::{MemberStatus, NoAnswer, NoAnswerKind, Status};
 use crate::{base::words::list, cluster::Member, logic::survey::observation::KnownMember};

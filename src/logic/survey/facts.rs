@@ -512,12 +512,16 @@ impl Facts {
             || self.managed_files.contains(layout::PROFILE)
     }
 
+    /// Whether quorate has configured the node, and nobody has replaced its unit or settings since.
+    pub fn is_managed(&self) -> bool {
+        self.was_set_up() && !self.is_foreign()
+    }
+
     /// Whether someone else's etcd has no TLS for its clients, or none for its peers.
     pub fn lacks_tls(&self) -> bool {
         let Some(process) = &self.process else { return false };
-        let is_someone_elses = self.is_foreign() || !self.was_set_up();
         let is_plain = |variable| !process.urls(variable).any(|url| url.starts_with("https:"));
-        is_someone_elses
+        !self.is_managed()
             && process.unreadable.is_empty()
             && (is_plain("ETCD_LISTEN_CLIENT_URLS") || is_plain("ETCD_LISTEN_PEER_URLS"))
     }

@@ -66,6 +66,12 @@ pub struct KnownMember {
     pub learner: bool,
 }
 
+impl KnownMember {
+    pub fn has_peer_url(&self, url: &str) -> bool {
+        self.peer_urls.iter().any(|listed| listed == url)
+    }
+}
+
 /// The result of a request from one member to another's peer port.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PathSeen {

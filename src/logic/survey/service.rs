@@ -101,8 +101,10 @@ impl HiddenData {
 const MAX_UNITS: usize = 10;
 
 fn may_have_others(facts: &Facts) -> bool {
-    let is_managed = facts.was_set_up() && !facts.is_foreign();
-    !is_managed && !facts.interrupted && facts.tls_move.is_none() && !facts.may_be_in_container()
+    !facts.is_managed()
+        && !facts.interrupted
+        && facts.tls_move.is_none()
+        && !facts.may_be_in_container()
 }
 
 /// Reads the unit of the running etcd. `None` if it has no unit, or is quorate's.

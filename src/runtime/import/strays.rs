@@ -56,7 +56,7 @@ pub(super) fn unstarted(
     let (added, started): (Vec<_>, Vec<_>) =
         cluster.members.iter().partition(|entry| entry.name.is_empty());
     let is_started = |name: &str, url: &str| {
-        started.iter().any(|entry| entry.name == name || has_url(entry, url))
+        started.iter().any(|entry| entry.name == name || entry.has_peer_url(url))
     };
     let first_members = nodes.iter().filter_map(service).flat_map(Service::initial_members);
     let mut urls: Vec<_> =
@@ -67,7 +67,7 @@ pub(super) fn unstarted(
     for url in urls.into_iter().unique().take(MAX_MEMBERS) {
         let waiting =
             added.iter().filter(|entry| found.iter().all(|node| node.listed.id != entry.id));
-        let Some(entry) = waiting.max_by_key(|entry| has_url(entry, url)) else { break };
+        let Some(entry) = waiting.max_by_key(|entry| entry.has_peer_url(url)) else { break };
         let Some(host) = host_of(url).and_then(MemberName::derive) else { continue };
         let Some((member, jump, survey)) = examine(host, url) else { continue };
         let Some(unit) = survey.facts.queries.service.found() else { continue };
@@ -95,8 +95,4 @@ pub(super) fn unstarted(
 
 fn service(node: &Node) -> Option<&Service> {
     node.survey.as_ref().ok()?.facts.queries.service.found()
-}
-
-fn has_url(entry: &KnownMember, url: &str) -> bool {
-    entry.peer_urls.iter().any(|own| own == url)
 }

@@ -82,8 +82,7 @@ impl<'a> UnmanagedNodes<'a> {
             return entry.name.is_empty().then_some(entry);
         }
 
-        let is_listed =
-            |url: &str| members.iter().any(|entry| entry.peer_urls.iter().any(|own| own == url));
+        let is_listed = |url: &str| members.iter().any(|entry| entry.has_peer_url(url));
         let knows_cluster = node.service.initial_members().any(|(_, url)| is_listed(url));
         let has_run = members.iter().any(|entry| entry.name == node.service.name());
         let is_unclaimed = |entry: &&KnownMember| {
@@ -130,9 +129,7 @@ impl<'a> UnmanagedNodes<'a> {
 
         // NAT or a proxy may forward the listed URL, unless etcd itself has that port.
         let takes_port = |url: &Url<'_>| {
-            let with_own_scheme = |listener: &Url<'_>| Url { has_tls: listener.has_tls, ..*url };
-            let mut listeners = listeners.iter();
-            node.has_host_of(*url) && listeners.any(|own| covers(*own, with_own_scheme(own)))
+            [true, false].into_iter().any(|has_tls| accepts(&Url { has_tls, ..*url }))
         };
         if !is_cut_off && !listed.iter().any(takes_port) {
             return None;

@@ -20,8 +20,8 @@ pub(super) fn finding(config: &RunConfig, overview: &Overview) -> Option<Diagnos
 
     let Overview { surveys, assessment, plan, known } = overview;
     let consents = &config.request.consents;
-    let is_managed = |node: &SurveyedNode| node.facts.was_set_up() && !node.facts.is_foreign();
-    if (known.is_none() && consents.adopt.is_none()) || surveys.values().any(is_managed) {
+    let is_managed = surveys.values().any(|node| node.facts.is_managed());
+    if (known.is_none() && consents.adopt.is_none()) || is_managed {
         return None;
     }
 
