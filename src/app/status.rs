@@ -37,8 +37,10 @@ use crate::{
     },
 };
 
-/// The longest wait for a login and a look at etcd's unit, on a node whose member is down.
+/// The longest wait for a node whose member is down or slow.
 const DIAGNOSIS_WAIT: Duration = Duration::from_secs(2);
+/// The wait for the cause once that node has accepted the login. It is there, and only busy.
+const CAUSE_WAIT: Duration = Duration::from_secs(10);
 
 /// How much to find out. Each level adds to the one before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -399,7 +401,9 @@ fn query_members(
     let diagnoser = reader_with(&polled, Arc::new(ssh.non_interactive()));
     let served =
         served::read(reader.served_chains(), vault, &status, lock_file::is_managed(loaded));
-    diagnoser.add_causes(&mut status, DIAGNOSIS_WAIT, |member| with_causes && is_stopped(member));
+    diagnoser.add_causes(&mut status, DIAGNOSIS_WAIT, CAUSE_WAIT, |member| {
+        with_causes && is_stopped(member)
+    });
 
     let is_plain = |member| !Endpoint::listed(member, Port::Client, vault.listed_members()).has_tls;
     let was_plain = loaded.cluster.members.iter().any(is_plain);

@@ -66,6 +66,12 @@ use crate::{
 /// How long a poll waits for diagnoses. Slower ones appear in the next poll.
 const DIAGNOSIS_WAIT: Duration = Duration::from_millis(500);
 
+/// How far the diagnosis of a member is.
+enum Stage {
+    LoggedIn,
+    Done,
+}
+
 /// Why a script's output could not be read from a node. The message is a lower-case clause that
 /// does not name the node.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -155,17 +161,19 @@ impl StatusReader {
     /// Polls all members, and diagnoses those that are down.
     pub fn poll_and_diagnose(self: &Arc<Self>) -> Status {
         let mut status = self.poll();
-        self.add_causes(&mut status, DIAGNOSIS_WAIT, |member| {
+        self.add_causes(&mut status, DIAGNOSIS_WAIT, DIAGNOSIS_WAIT, |member| {
             member.response.is_err() && !member.is_joining
         });
         status
     }
 
-    /// Diagnoses the members that `is_down` selects, and waits at most `wait` for the results.
+    /// Diagnoses the members that `is_down` selects, and waits at most `wait` for the results. For a
+    /// node that has let quorate log in by then, it waits up to `wait_after_login`.
     pub fn add_causes(
         self: &Arc<Self>,
         status: &mut Status,
         wait: Duration,
+        wait_after_login: Duration,
         is_down: impl Fn(&MemberStatus) -> bool,
     ) {
         // `status.members` starts with these members, in the same order.
@@ -177,7 +185,8 @@ impl StatusReader {
             self.causes().known.remove(&member.name);
         }
 
-        self.diagnose_all(down.iter().map(|(member, _)| (*member).clone()), wait);
+        let members = down.iter().map(|(member, _)| (*member).clone());
+        self.diagnose_all(members, wait, wait_after_login);
         for (member, member_status) in down {
             member_status.cause = self.causes().known.get(&member.name).cloned();
         }
@@ -185,43 +194,54 @@ impl StatusReader {
 
     /// Diagnoses each member on a background thread, because connecting to a machine that is off
     /// takes too long to wait for.
-    fn diagnose_all(self: &Arc<Self>, down: impl Iterator<Item = Member>, wait: Duration) {
-        let (done, answers) = channel();
-        let mut pending = 0;
+    fn diagnose_all(
+        self: &Arc<Self>,
+        down: impl Iterator<Item = Member>,
+        wait: Duration,
+        wait_after_login: Duration,
+    ) {
+        let (progress, reports) = channel();
+        let mut pending = BTreeMap::new();
         for member in down {
             if self.connector.is_none() || !self.causes().pending.insert(member.name.clone()) {
                 continue;
             }
             let reader = Arc::clone(self);
-            let done = done.clone();
+            let progress = progress.clone();
+            let name = member.name.clone();
             let spawned = thread::Builder::new().name("cause".to_owned()).spawn(move || {
-                let cause = reader.diagnose(&member);
+                // The receiver is gone if the report is late.
+                let report = |stage| drop(progress.send((member.name.clone(), stage)));
+                let cause = reader.diagnose(&member, || report(Stage::LoggedIn));
                 let mut causes = reader.causes();
                 causes.pending.remove(&member.name);
                 causes.known.remove(&member.name);
                 if let Some(cause) = cause {
-                    causes.known.insert(member.name, cause);
+                    causes.known.insert(member.name.clone(), cause);
                 }
                 drop(causes);
-                // The receiver is gone if the answer is late.
-                let _ = done.send(());
+                report(Stage::Done);
             });
-            pending += usize::from(spawned.is_ok());
+            if spawned.is_ok() {
+                pending.insert(name, wait);
+            }
         }
 
-        let deadline = Instant::now() + wait;
-        for _ in 0..pending {
-            let remaining = deadline.saturating_duration_since(Instant::now());
-            if answers.recv_timeout(remaining).is_err() {
-                return;
-            }
+        let start = Instant::now();
+        while let Some(longest) = pending.values().max() {
+            match reports.recv_timeout(longest.saturating_sub(start.elapsed())) {
+                Ok((name, Stage::LoggedIn)) => pending.insert(name, wait_after_login),
+                Ok((name, Stage::Done)) => pending.remove(&name),
+                Err(_) => return,
+            };
         }
     }
 
-    fn diagnose(&self, member: &Member) -> Option<DownCause> {
+    fn diagnose(&self, member: &Member, on_login: impl FnOnce()) -> Option<DownCause> {
         let cluster = self.cluster();
         let script = evidence::unit_script(&cluster);
         let mut node = self.take_node(member).ok()?;
+        on_login();
         let output = node.output(&script).ok()?;
         self.nodes.keep(member, node);
         down_cause(&member.name, &Evidence::parse(&cluster, member, &output.stdout))

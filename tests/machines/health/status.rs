@@ -10,6 +10,15 @@ use crate::support::{
     scenario::{N3, Scenario},
 };
 
+/// Makes the diagnosis of a stopped member take longer than `status` waits for a login.
+const SLOW_JOURNAL: &str = r#"cat >/usr/local/bin/journalctl <<'END'
+#!/bin/sh
+case "$*" in *JOB_TYPE=start*) sleep 3 ;; esac
+exec /bin/journalctl "$@"
+END
+chmod +x /usr/local/bin/journalctl
+"#;
+
 pub(crate) fn a_firewall_authentication_or_a_disabled_gateway_is_no_outage(lab: &Lab) {
     let file = Scenario::prepared(lab);
     let status = || lab.quorate(&["status", file.save()]);
@@ -68,22 +77,31 @@ pub(crate) fn a_restart_of_all_members_is_named(lab: &Lab) {
 /// Monitoring scripts read these fields.
 pub(crate) fn the_json_has_every_field_that_older_releases_printed(lab: &Lab) {
     let cluster = Scenario::prepared(lab);
-    let assert_like = |sample: &str, code: i32| {
-        let status = lab.quorate(&["status", cluster.save(), "--json"]);
-        let [new, mut old] = [&status.assert_exit(code).stdout, sample]
-            .map(|text| serde_json::from_str::<Value>(text).expect("JSON"));
+    let parse = |text: &str| serde_json::from_str::<Value>(text).expect("JSON");
+    let status =
+        |code| parse(&lab.quorate(&["status", cluster.save(), "--json"]).assert_exit(code).stdout);
+    let assert_like = |new: &Value, sample: &str| {
+        let mut old = parse(sample);
         // This cluster has no application.
         old["applications"] = Value::Array(Vec::new());
-        assert_has_fields(&new, &old, "status");
+        assert_has_fields(new, &old, "status");
         assert_eq!((&new["health"], &new["can_lose"]), (&old["health"], &old["can_lose"]));
     };
     cluster.run(&["backup"]).assert_exit(0);
-    assert_like(include_str!("../../fixtures/0.3-dev/status-healthy.json"), 0);
-    assert_like(include_str!("../../fixtures/0.9/operator/status-healthy.json"), 0);
-    lab.run_on(N3, "systemctl stop etcd\n");
+    let healthy = status(0);
+    assert_like(&healthy, include_str!("../../fixtures/0.3-dev/status-healthy.json"));
+    assert_like(&healthy, include_str!("../../fixtures/0.9/operator/status-healthy.json"));
+
+    lab.run_on(N3, &format!("systemctl stop etcd\n{SLOW_JOURNAL}"));
     cluster.await_serving(&cluster.others(N3));
-    assert_like(include_str!("../../fixtures/0.3-dev/status-degraded.json"), 4);
-    assert_like(include_str!("../../fixtures/0.9/operator/status-one-stopped.json"), 4);
+    let mut degraded = Value::Null;
+    // On a busy computer, even the login can be too slow.
+    wait_until("status names the cause", || {
+        degraded = status(4);
+        degraded["members"][2].get("cause").is_some()
+    });
+    assert_like(&degraded, include_str!("../../fixtures/0.3-dev/status-degraded.json"));
+    assert_like(&degraded, include_str!("../../fixtures/0.9/operator/status-one-stopped.json"));
 }
 
 /// Asserts that `new` has every field of `old`, with a value of the same type.
