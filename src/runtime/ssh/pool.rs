@@ -39,7 +39,7 @@ pub struct LoginPool {
     /// By SSH destination and port. A login that fails removes its entry.
     verified_keys: Mutex<BTreeMap<(String, Option<u16>), VerifiedKey>>,
     slots: Mutex<BTreeMap<String, Slot>>,
-    turns: Turns,
+    pub(super) turns: Turns,
 }
 
 #[derive(Clone)]

@@ -148,12 +148,15 @@ impl SshHost {
         pool: &LoginPool,
         prompter: &dyn Prompter,
     ) -> Result<(), ConnectError> {
+        let cancel = self.channels.session.cancel.clone();
+        // Otherwise, two threads could both be refused before either has recorded that.
+        let _turn = (prompter.attendance() != Attendance::Present)
+            .then(|| pool.turns.take(&format!("sudo {}", self.destination), &cancel));
         if let Some(refusal) = self.sudo_refusal.get() {
             return Err(refusal.clone().into());
         }
 
         let scope = Scope::Sudo(self.destination.clone());
-        let cancel = self.channels.session.cancel.clone();
         let group = format!("sudo {}", self.connection_info.user);
         let trial = pool.passwords.trial(scope, group, prompter, &cancel);
         self.sudo_password = trial.recall();
