@@ -251,8 +251,10 @@ pub(crate) fn needed_certificates(
     loaded: &LoadedCluster,
     config: &RunConfig,
 ) -> Result<Option<Renewal>> {
-    if config.applies_file() {
-        return Ok(renewal::add_extra_names(loaded, &config.vault));
+    if let Some(first) = enable_tls::first_certificates(loaded, config)? {
+        return Ok(Some(first));
     }
-    enable_tls::first_certificates(loaded, config)
+    let installs_certificates =
+        config.applies_file() || config.request.operation == Operation::EnableTls;
+    Ok(installs_certificates.then(|| renewal::add_extra_names(loaded, &config.vault)).flatten())
 }

@@ -145,11 +145,14 @@ fn try_offers(arguments: &str, place: &Workplace<'_>) {
         return;
     }
     let mut session = open(arguments, place);
-    wait_for_any(&mut session, &["Try again", "←→ menu"]);
+    session.wait_until("the end of the check", TIMEOUT_FACTOR, |screen| {
+        let is_busy = ["CHECKING", "Checking whether"].iter().any(|text| shows(screen, text));
+        !is_busy && ["Try again", "←→ menu"].iter().any(|text| shows(screen, text))
+    });
     let screen = session.text();
     let offered: Vec<_> = HANDOVERS.into_iter().filter(|title| screen.contains(title)).collect();
     let title = match offered.as_slice() {
-        [] => return,
+        [] => return fs::write(place.home().join("not-offered"), &screen).expect("a file"),
         [title] => title,
         _ => panic!("the screen offers several ways to hand the cluster over:\n{screen}"),
     };

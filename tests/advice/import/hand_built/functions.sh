@@ -106,10 +106,12 @@ screen_arguments() {
   if [ -e "$folder/cluster.lock" ]; then echo "$folder"; else echo "up $folder"; fi
 }
 
-# Follows the advice of the last answer. If the screen has offered to hand the cluster over, no repair may be left.
+# Follows the advice of the last answer. The screen has to offer the handover that ends a case, and none while a repair is left.
 step() {
   ! is_finished || return 0
   follow_advice
+  ! is_finished || [ ! -e not-offered ] || { echo "the screen has offered nothing: $(cat not-offered)" && return 1; }
+  rm -f not-offered
   [ ! -e offered ] || ! grep -qv ':quorate ' commands || { echo "the screen has offered: $(cat offered)" && return 1; }
 }
 
