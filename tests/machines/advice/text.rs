@@ -2,7 +2,7 @@
 
 /// The first words of the commands that quorate or its manual advise.
 const PROGRAMS: &str = "${EDITOR:-vi} apt apt-cache apt-get apt-mark cat chattr chgrp chmod chown cp curl date df dmesg dnf dpkg du \
-    echo etcd etcdctl etcdutl export findmnt firewall-cmd firewall-offline-cmd for getent hostname ip iptables-save journalctl kill ls lsattr \
+    echo etcd etcdctl etcdutl export findmnt firewall-cmd firewall-offline-cmd for getent grep hostname ip iptables-save journalctl kill ls lsattr \
     mkdir mount mv namei nft nmcli openssl patronictl ping printf quorate restorecon rm sed sh ss ssh ssh-keygen \
     sudo sysctl systemctl test timedatectl timeout top ufw umount vmstat";
 

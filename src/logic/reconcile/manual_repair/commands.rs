@@ -3,7 +3,7 @@
 
 use itertools::Itertools;
 
-use super::comparison::ADVERTISED_URLS;
+use super::comparison::{ADVERTISED_URLS, CLIENT_URLS};
 use crate::{
     cluster::{EtcdVersion, MemberId, etcd::variable, releases::Feature},
     logic::{
@@ -186,7 +186,7 @@ pub(super) fn update_as_anchor(
 ) -> String {
     let mut flags = serving_flags(service);
     flags.push(format!("--listen-peer-urls={}", quote(listener)));
-    let advertised = service.etcd.urls("ETCD_ADVERTISE_CLIENT_URLS").next();
+    let advertised = service.etcd.urls(CLIENT_URLS).next();
     let endpoint = advertised.filter(|_| has_client_tls(service)).unwrap_or(DEFAULT_CLIENT_URL);
     let needs_login = service.has_authentication == Some(true);
 
@@ -209,7 +209,7 @@ pub(super) fn update_alone(
     updates: &[Update<'_>],
     added: &KnownMember,
 ) -> String {
-    let endpoint = service.etcd.urls("ETCD_ADVERTISE_CLIENT_URLS").next();
+    let endpoint = service.etcd.urls(CLIENT_URLS).next();
     let needs_login = service.has_authentication == Some(true);
     format!(
         "{}; {} && {} && {} member add new-member --peer-urls {}",

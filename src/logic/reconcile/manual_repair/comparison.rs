@@ -15,7 +15,8 @@ use crate::{
 
 pub(super) const LISTEN_URLS: &str = "ETCD_LISTEN_PEER_URLS";
 pub(super) const ADVERTISED_URLS: &str = "ETCD_INITIAL_ADVERTISE_PEER_URLS";
-/// The default of both settings.
+pub(super) const CLIENT_URLS: &str = "ETCD_ADVERTISE_CLIENT_URLS";
+/// The default of both settings for peers.
 const DEFAULT_URL: &str = "http://localhost:2380";
 
 #[derive(Clone, Copy)]
@@ -33,13 +34,16 @@ pub(super) enum Outlier {
     Listener,
     /// etcd listens at the URL that it advertises, but the member list has another.
     List,
+    /// The member tells its clients to use this address, which is another member's.
+    ClientAddress(IpAddr),
 }
 
 impl<'a> UnmanagedNodes<'a> {
     pub(super) fn disagreements(&self) -> Vec<Disagreement<'a>> {
         let compare = |node: Node<'a>| {
             let entry = self.entry_of(node)?;
-            Some(Disagreement { node, entry, outlier: self.outlier(node, entry)? })
+            let outlier = self.outlier(node, entry).or_else(|| self.copied_client_url(node))?;
+            Some(Disagreement { node, entry, outlier })
         };
         self.nodes().filter_map(compare).collect()
     }
@@ -137,6 +141,20 @@ impl<'a> UnmanagedNodes<'a> {
         Some(node.missing_address(&advertised).map_or(Outlier::Listener, Outlier::Address))
     }
 
+    /// Settings that were copied from another member. A floating address is nobody's peer address.
+    fn copied_client_url(&self, node: Node<'_>) -> Option<Outlier> {
+        // The repair takes a restart, which can wait until the cluster can lose a member.
+        if self.nodes().any(|other| other.serving().is_none()) || !self.unseen().is_empty() {
+            return None;
+        }
+        let advertised: Vec<_> = urls(node.service.etcd.urls(CLIENT_URLS)).collect();
+        let address = node.missing_address(&advertised)?;
+        let has_it = |other: Node<'_>| {
+            other.facts.addresses.contains(&address) && other.peer_address() == Some(address)
+        };
+        self.nodes().any(has_it).then_some(Outlier::ClientAddress(address))
+    }
+
     /// Whether any other member can connect to the entry's URL; `None` if none has tried.
     fn is_reached(&self, entry: &KnownMember) -> Option<bool> {
         let peers = self.nodes().filter(|node| !node.is(entry));
@@ -146,6 +164,10 @@ impl<'a> UnmanagedNodes<'a> {
 }
 
 impl Node<'_> {
+    pub(super) fn peer_address(self) -> Option<IpAddr> {
+        Url::parse(self.service.peer_url()?)?.ip()
+    }
+
     /// A host name may lead anywhere, and so may count as the machine's.
     pub(super) fn has_host_of(self, url: Url<'_>) -> bool {
         let addresses = &self.facts.addresses;

@@ -4,7 +4,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use super::{
     Node, UnmanagedNodes, commands,
-    comparison::{ADVERTISED_URLS, Disagreement, LISTEN_URLS, Outlier, setting, urls},
+    comparison::{ADVERTISED_URLS, CLIENT_URLS, Disagreement, LISTEN_URLS, Outlier, setting, urls},
     is_only_stopped,
 };
 use crate::{
@@ -24,8 +24,9 @@ impl<'a> UnmanagedNodes<'a> {
             return Some(edit);
         }
 
+        let in_list = all.into_iter().filter(|one| one.outlier == Outlier::List);
         let (unstarted, started): (Vec<_>, Vec<_>) =
-            all.into_iter().partition(|one| one.node.has_lost_data());
+            in_list.partition(|one| one.node.has_lost_data());
         if started.is_empty() {
             return self.readdress_and_join(*unstarted.first()?);
         }
@@ -149,6 +150,15 @@ impl<'a> Disagreement<'a> {
                 );
                 let new = self.address_instead_of(old).map(|new| new.to_string());
                 (found(Key::REPAIR_FIRST_NO_ADDRESS, None, values), Some(old.to_string()), new)
+            }
+            Outlier::ClientAddress(other) => {
+                let mut advertised = node.service.etcd.urls(CLIENT_URLS);
+                let old =
+                    advertised.find(|url| Url::parse(url).and_then(Url::ip) == Some(other))?;
+                let own = node.peer_address()?;
+                let values = values!(subject = node.name, url = old, address = own);
+                let new = old.replace(&other.to_string(), &own.to_string());
+                (found(Key::REPAIR_FIRST_CLIENT_URL, None, values), Some(old.to_owned()), Some(new))
             }
             Outlier::Listener => {
                 let listeners = setting(node.service, LISTEN_URLS);

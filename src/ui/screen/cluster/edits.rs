@@ -147,7 +147,8 @@ pub(crate) fn unlisted_members(cx: &Context) -> Vec<KnownMember> {
     let (mut members, _) = member_table::latest(cx);
     members.retain(|member| {
         let mut nodes = cx.run.nodes.iter().map(|node| &node.plan);
-        !nodes.any(|node| node.id == member.id || node.name.as_str() == member.name)
+        // Until the survey, an imported node has neither the ID nor the name of its entry.
+        !nodes.any(|node| node.id == member.id || member.may_be_called(&node.name))
     });
     members
 }

@@ -144,6 +144,24 @@ fn a_member_that_its_peers_reach_needs_no_repair() {
 }
 
 #[test]
+fn a_client_url_is_wrong_only_if_it_leads_to_nothing_but_another_member() {
+    let advice = |urls: &str| {
+        let mut nodes = AGREEING.cluster();
+        nodes[0].addresses.push("10.0.0.100".parse().unwrap());
+        let settings = &mut nodes[2].queries.service.found_mut().unwrap().etcd.settings;
+        settings.insert(comparison::CLIENT_URLS.to_owned(), urls.to_owned());
+        text(&nodes)
+    };
+    let copied = advice("http://10.0.0.1:2379");
+    assert!(copied.contains("replace http://10.0.0.1:2379 with http://10.0.0.3:2379"), "{copied}");
+
+    let [floating, forwarded] = ["http://10.0.0.100:2379", "http://203.0.113.3:2379"];
+    for working in [floating, forwarded, "http://10.0.0.1:2379,http://10.0.0.3:2379"] {
+        assert_eq!(advice(working), "", "{working}");
+    }
+}
+
+#[test]
 fn a_member_that_was_added_at_a_wrong_url_joins_at_its_own() {
     let added = |listed| {
         let mut nodes = Third { listed, ..AGREEING }.cluster();
