@@ -197,8 +197,8 @@ impl PendingEdits {
         edits.text.is_none() && edits.renewals.is_empty()
     }
 
-    pub(crate) fn has_certificates(&self) -> bool {
-        !self.lock().renewals.is_empty()
+    pub(crate) fn writes_certificate(&self, path: &Path) -> bool {
+        self.lock().renewals.iter().any(|renewal| renewal.content(path).is_some())
     }
 
     /// Writes all edits, or none. Returns the paths of the new certificates and keys.

@@ -90,7 +90,7 @@ impl Run {
         // A cluster's first CA is written only once the nodes have shown that they have none.
         let enables_tls = config.request.operation.kind() == OperationKind::EnableTls;
         let first_ca = (enables_tls && !edits.is_empty()).then(|| FirstCa::new(edits.clone()));
-        let creates_first_ca = enables_tls && edits.has_certificates();
+        let creates_first_ca = enables_tls && edits.writes_certificate(&config.cluster.tls.ca);
         config.approved &= first_ca.is_none();
 
         let failure = if config.approved { edits.write().err() } else { None };

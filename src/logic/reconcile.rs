@@ -44,7 +44,7 @@ pub use self::{
     approval::Approval,
     describe::{costs, deferred, describe, summary, whoever_leads},
     divergence::outvoted,
-    findings::{blocker_to_report, findings, occasion, reason, unlisted_member},
+    findings::{blocker_to_report, findings, no_tls, occasion, reason, unlisted_member},
     observe::addresses_to_query,
     preflight::{findings as preflight, ignored_settings, missing_backup_login},
     release_notes::release_notes,

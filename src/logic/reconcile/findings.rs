@@ -273,10 +273,7 @@ fn detailed_reason(
         Reason::OlderFile if inputs.known.is_some_and(KnownCluster::lacks_tls) => {
             Some(found(Key::OLDER_FILE_HAS_TLS, None, values!()))
         }
-        Reason::NoTls if surveys.values().all(|node| node.facts.process.is_none()) => {
-            Some(found(Key::NO_TLS_STOPPED, None, values!()))
-        }
-        Reason::NoTls => Some(no_tls(inputs, surveys)),
+        Reason::NoTls => no_tls(inputs, surveys).into_iter().next(),
         Reason::OlderFile => Some(older_file(cluster, &assessment.undone, surveys)),
         Reason::TooFewHealthy { healthy, needed } => too_few_healthy(assessment, healthy, needed),
         Reason::RestoreInterrupted | Reason::NoCluster => None,
@@ -289,17 +286,19 @@ fn detailed_reason(
     }
 }
 
-/// Offers the move to TLS, if that can work.
-fn no_tls(inputs: Inputs<'_>, surveys: &Surveys) -> Diagnosis {
+/// Offers the move to TLS. If that would fail, the reason comes first, and nothing is offered.
+pub fn no_tls(inputs: Inputs<'_>, surveys: &Surveys) -> Vec<Diagnosis> {
+    if surveys.values().all(|node| node.facts.process.is_none()) {
+        return vec![found(Key::NO_TLS_STOPPED, None, values!())];
+    }
     let is_plain = surveys.values().any(|node| node.facts.lacks_tls());
     let finding = found(if is_plain { Key::NO_TLS } else { Key::NO_TLS_PARTIAL }, None, values!());
 
     let request = Request { operation: Operation::EnableTls, ..inputs.request.clone() };
-    let Some(hindrance) = handover::hindrance(inputs, surveys, request) else { return finding };
-    let (fault, steps) = hindrance.as_part();
-    finding
-        .with_variant(Variant::NO_TLS_HINDERED, values!(fault = fault, steps = steps))
-        .with_repair(hindrance)
+    match handover::hindrance(inputs, surveys, request) {
+        Some(hindrance) => vec![hindrance, finding.with_variant(Variant::NO_TLS_LATER, values!())],
+        None => vec![finding],
+    }
 }
 
 /// Refuses a folder that would bring back the `undone` values.

@@ -315,7 +315,8 @@ fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosi
         // New certificates would lock every client out.
         _ if is_managed && config.vault.lacks_certificates() => report(Key::OLDER_FILE_HAS_TLS),
         // Any other advice would adapt the cluster to an outdated file.
-        Some(reason @ (Reason::OlderFile | Reason::NoTls)) => refusal(reason),
+        Some(reason @ Reason::OlderFile) => refusal(reason),
+        Some(Reason::NoTls) => reconcile::no_tls(overview.inputs(config), &overview.surveys),
         Some(reason) if enables_tls && overview.plan.refusal().is_some() => refusal(reason),
         _ if enables_tls && overview.plan.changes.is_empty() => report(Key::HAS_TLS),
         _ if config.vault.lacks_certificates() => vec![no_certificates(config)],

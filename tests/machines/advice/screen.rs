@@ -17,8 +17,9 @@ use crate::{
 
 /// Longer than any run takes on a busy computer.
 const TIMEOUT_FACTOR: u32 = 9;
-/// The choices that hand someone else's cluster over to quorate.
-const HANDOVERS: [&str; 4] = ["Keep it", "Take over", "Adopt this cluster", "Move to TLS"];
+/// The choices that hand someone else's cluster over to quorate, or assume that it has been.
+const HANDOVERS: [&str; 5] =
+    ["Keep it", "Take over", "Adopt this cluster", "Move to TLS", "Repair  "];
 const KEYS: [(&str, &str); 7] = [
     ("<enter>", ENTER),
     ("<esc>", ESC),
@@ -152,6 +153,8 @@ fn try_offers(arguments: &str, place: &Workplace<'_>) {
     let screen = session.text();
     let offered: Vec<_> = HANDOVERS.into_iter().filter(|title| screen.contains(title)).collect();
     let title = match offered.as_slice() {
+        // `up` would issue the missing names by itself, and the screen asks for that first.
+        [] if screen.contains("Renew certificates") => return,
         [] => return fs::write(place.home().join("not-offered"), &screen).expect("a file"),
         [title] => title,
         _ => panic!("the screen offers several ways to hand the cluster over:\n{screen}"),

@@ -174,7 +174,12 @@ fn is_possible(cx: &Context, live: &Live, fix: &Fix) -> bool {
         // After an outage, the older folder may be the only one left.
         Fix::AcceptOlderFile if shows_failure(cx, live) => true,
         _ if folder::is_older(cx, live) && fix.needs_current_folder() => false,
-        Fix::Compact | Fix::Restart | Fix::Replace { .. } | Fix::Recover | Fix::Remove { .. }
+        Fix::Up
+        | Fix::Compact
+        | Fix::Restart
+        | Fix::Replace { .. }
+        | Fix::Recover
+        | Fix::Remove { .. }
             if is_unmanaged =>
         {
             false
