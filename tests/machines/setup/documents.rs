@@ -32,7 +32,9 @@ pub(crate) fn every_command_in_the_documents_runs(lab: &Lab) {
                     (_, word) => word,
                 };
             }
-            words.push("--yes");
+            if !words.contains(&"--yes") {
+                words.push("--yes");
+            }
             println!("{}", line.text);
             let done = lab.quorate(&words);
             if words[0] == "recover" {
