@@ -55,7 +55,7 @@ const IMPOSSIBLE: [Pair; 7] = [
     ["misadded", "one"],
 ];
 /// The gate runs the first case with each pair.
-const IN_GATE: [Pair; 3] = [["expired", "one"], ["unstarted", "one"], ["scheme", "three"]];
+const IN_GATE: [Pair; 2] = [["expired", "one"], ["unstarted", "one"]];
 /// The most answers that a case may need. Three members get their units one after another.
 const MAX_STEPS: usize = 7;
 
@@ -175,7 +175,7 @@ pub(crate) fn the_fewest_hand_built_clusters_cover_every_pair() {
     let cases = cases();
     assert_eq!(cases.len(), 16 * 4);
     assert!(!cases.iter().any(|case| IMPOSSIBLE.iter().any(|pair| has(case, *pair))));
-    assert_eq!(scripts().iter().filter(|script| script.fixture.in_gate).count(), 3);
+    assert_eq!(scripts().iter().filter(|script| script.fixture.in_gate).count(), 2);
 
     for (left, (first, firsts)) in FACTORS.into_iter().enumerate() {
         for (right, (second, seconds)) in FACTORS.into_iter().enumerate().skip(left + 1) {

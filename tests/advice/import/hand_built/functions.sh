@@ -100,9 +100,8 @@ delete_lost_entries() {
 # The arguments that open the newest folder on the screen, as its owner would.
 screen_arguments() {
   ! is_finished || return 0
-  # shellcheck disable=SC2012 # the names are plain.
-  folder=$(ls -t ./*/cluster.toml 2>/dev/null | head -n 1 | cut -d / -f 2)
-  [ -n "$folder" ] || return 0
+  if [ -d icc-etcd-kept ]; then folder=icc-etcd-kept; else folder=icc-etcd; fi
+  [ -e $folder/cluster.toml ] || return 0
   if [ -e "$folder/cluster.lock" ]; then echo "$folder"; else echo "up $folder"; fi
 }
 
