@@ -379,7 +379,7 @@ fn tui() -> Vec<Test> {
         review::promise_3_on_own_machines_enter_alone_never_starts_the_run => bare(5),
         student::the_screen_and_the_report_count_the_work_of_all_visits => bare(3),
         student::the_cluster_answers_predictions_and_the_report_belongs_to_the_name => image(),
-        wizard::sixteen_keys_lead_from_installed_packages_to_the_member_table => bare(3).gate(),
+        wizard::sixteen_keys_lead_from_installed_packages_to_the_member_table => bare(3),
         wizard::enter_alone_leads_from_nothing_to_the_member_table => nothing().on(Trixie).gate(),
     }
 }

@@ -54,8 +54,8 @@ const IMPOSSIBLE: [Pair; 7] = [
     ["listener", "one"],
     ["misadded", "one"],
 ];
-/// The gate runs the first case with each pair.
-const IN_GATE: [Pair; 2] = [["expired", "one"], ["unstarted", "one"]];
+/// The gate runs the first case with this pair.
+const IN_GATE: Pair = ["unstarted", "one"];
 /// The most answers that a case may need. Three members get their units one after another.
 const MAX_STEPS: usize = 7;
 
@@ -78,9 +78,9 @@ type Pair = [&'static str; 2];
 
 pub(crate) fn scripts() -> Vec<Script> {
     let cases = cases();
-    let in_gate = IN_GATE.map(|pair| cases.iter().find(|case| has(case, pair)));
+    let in_gate = cases.iter().find(|case| has(case, IN_GATE));
     let paired =
-        cases.iter().map(|case| script_of(case, "unlisted", in_gate.contains(&Some(case))));
+        cases.iter().map(|case| script_of(case, "unlisted", in_gate == Some(case)));
     let single = SINGLE_MACHINES.iter().map(|[state, source, settings, boot, others]| {
         let case = [
             state, source, settings, "plain", "one", "wizard", "etcd", "usual", "inside",
@@ -175,7 +175,7 @@ pub(crate) fn the_fewest_hand_built_clusters_cover_every_pair() {
     let cases = cases();
     assert_eq!(cases.len(), 16 * 4);
     assert!(!cases.iter().any(|case| IMPOSSIBLE.iter().any(|pair| has(case, *pair))));
-    assert_eq!(scripts().iter().filter(|script| script.fixture.in_gate).count(), 2);
+    assert_eq!(scripts().iter().filter(|script| script.fixture.in_gate).count(), 1);
 
     for (left, (first, firsts)) in FACTORS.into_iter().enumerate() {
         for (right, (second, seconds)) in FACTORS.into_iter().enumerate().skip(left + 1) {
