@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     base::words::list,
-    cluster::{Member, MemberName},
+    cluster::{Cluster, Member, MemberName},
     logic::{
         findings::{Diagnosis, Key, found, values},
         plan::{ChangeKind, Plan},
@@ -79,7 +79,7 @@ fn trial(inputs: Inputs<'_>, mut surveys: Surveys, request: Request) -> Option<D
             && !finding.is(Key::ETCD_STARTER)
             && !(finding.is(Key::OTHER_DATA_DIR) && kept.data_dir.is_some())
     };
-    running_apart(&surveys, &plan)
+    running_apart(inputs.cluster, &surveys, &plan)
         .or_else(|| {
             findings(inputs, &assessment, &surveys, &plan, true).into_iter().find(is_hindrance)
         })
@@ -87,18 +87,25 @@ fn trial(inputs: Inputs<'_>, mut surveys: Surveys, request: Request) -> Option<D
         .or_else(|| lost_names(&members, Some(existing)).filter(Diagnosis::is_blocker))
 }
 
-/// Members that run without a quorum, for a reason that the plan does not remove. The planner
-/// would restart them, because it trusts only settings of its own.
-fn running_apart(surveys: &Surveys, plan: &Plan) -> Option<Diagnosis> {
+/// Members that run outside a quorum, for a reason that the plan does not remove. The planner would
+/// restart them, because it trusts only settings of its own.
+fn running_apart(cluster: &Cluster, surveys: &Surveys, plan: &Plan) -> Option<Diagnosis> {
     let reconnects = [ChangeKind::OpenFirewall, ChangeKind::RenewInPlace, ChangeKind::FinishJoin];
-    if surveys.values().any(|node| node.facts.has_quorum())
-        || reconnects.into_iter().any(|kind| plan.has(kind))
-    {
+    if reconnects.into_iter().any(|kind| plan.has(kind)) {
         return None;
     }
 
-    let runs = |facts: &Facts| facts.process.is_some() && facts.is_foreign();
-    let running = surveys.iter().filter(|(_, node)| runs(&node.facts));
-    let nodes: Vec<_> = running.map(|(name, _)| name).collect();
-    (nodes.len() > 1).then(|| found(Key::REPAIR_FIRST_APART, None, values!(nodes = list(&nodes))))
+    let has_quorum = surveys.values().any(|node| node.facts.has_quorum());
+    let is_started = |index| {
+        plan.changes.iter().any(|change| change.kind.starts() && change.nodes.contains(&index))
+    };
+    let nodes = cluster.members.iter().enumerate().filter_map(|(index, member)| {
+        let facts = &surveys.get(&member.name)?.facts;
+        let runs = facts.process.is_some() && facts.is_foreign();
+        (runs && (!has_quorum || is_started(index))).then_some(&member.name)
+    });
+    let nodes: Vec<_> = nodes.collect();
+    // The only one that runs may just be waiting for the others, which the plan starts.
+    let is_apart = nodes.len() > usize::from(!has_quorum);
+    is_apart.then(|| found(Key::REPAIR_FIRST_APART, None, values!(nodes = list(&nodes))))
 }

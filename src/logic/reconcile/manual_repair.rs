@@ -94,9 +94,11 @@ impl<'a> UnmanagedNodes<'a> {
             .or_else(|| self.never_ready())
             .or_else(|| self.full())
             .or_else(|| self.removed())
+            .or_else(|| self.separate())
             .or_else(|| self.never_started())
             .or_else(|| self.gone())
             .or_else(|| self.lost_data())
+            .or_else(|| self.left_out())
             .or_else(|| self.majority_down());
         repair.filter(can_be_copied)
     }
@@ -298,6 +300,29 @@ impl<'a> UnmanagedNodes<'a> {
                 values!(nodes = node.name, command = commands::move_aside(node.service, id));
             Some(found(Key::REPAIR_FIRST_REMOVED, None, values))
         })
+    }
+
+    /// A listed member's machine that has another cluster's data, as after a package's first start.
+    fn separate(&self) -> Option<Diagnosis> {
+        let (_, etcd) = self.serving()?;
+        self.nodes().find_map(|node| {
+            let (id, _) = node.service.owner().filter(|(_, cluster)| *cluster != etcd.cluster)?;
+            let url = node.service.peer_url()?;
+            etcd.members.iter().find(|entry| entry.has_peer_url(url))?;
+            let values =
+                values!(nodes = node.name, command = commands::move_aside(node.service, id));
+            Some(found(Key::REPAIR_FIRST_SEPARATE, None, values))
+        })
+    }
+
+    /// A member that runs outside the quorum, and whose log says why. quorate renews expired
+    /// certificates itself.
+    fn left_out(&self) -> Option<Diagnosis> {
+        if self.nodes().any(|node| has_expired(node.facts)) {
+            return None;
+        }
+        let mut members = self.nodes().filter(|node| self.listed_id(*node).is_some());
+        members.find_map(|node| cause::left_out(node.name, node.facts, node.service))
     }
 
     fn never_started(&self) -> Option<Diagnosis> {

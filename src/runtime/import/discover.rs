@@ -14,7 +14,7 @@ use crate::{
         Address, ClusterName, Login, Member, MemberId, MemberName, file::flag_name, url::host_of,
     },
     logic::{
-        findings::Key,
+        findings::{Diagnosis, Key},
         machine_list::{Machine, parse_machine},
         reconcile::manual_repair::{self, UnmanagedNodes},
         script::{Script, layout::ROOT_USER_CERT, quote},
@@ -163,6 +163,7 @@ pub fn discover(
             node.stopped = std::mem::replace(&mut node.survey, reason).ok();
         }
     }
+    leave_out_other_cas(&mut nodes);
     let found = members::identify(&mut running, &mut nodes)
         .ok_or_else(unlisted)
         .and_then(|()| describe(name, entry.login.clone(), running, nodes));
@@ -173,10 +174,28 @@ pub fn discover(
         }
         (Ok(found), repair) => {
             let expiry = expiry.filter(|_| found.hindrance.is_none() && found.obstacle.is_none());
+            // An expired certificate is why its member is left out.
+            let is_explained =
+                |repair: &Diagnosis| expiry.is_some() && repair.is(Key::REPAIR_FIRST_LEFT_OUT);
+            let repair = repair.filter(|repair| !is_explained(repair));
             Ok(Discovery { repair: repair.or(expiry), ..found })
         }
         (Err(_), Some(repair)) => Err(ImportError::NeedsRepair(repair.into())),
         (Err(error), None) => Err(error),
+    }
+}
+
+/// The certificates of a member that is cut off by its CA are about to be replaced, and so do not
+/// belong in the folder.
+fn leave_out_other_cas(nodes: &mut [Node]) {
+    let surveys = nodes.iter().filter_map(|node| node.survey.as_ref().ok());
+    let serving = surveys.filter(|survey| survey.facts.has_quorum());
+    let cas: Vec<_> = serving.map(|survey| survey.certificates.get(PEER_CA).cloned()).collect();
+    let is_cut_off = |survey: &NodeSurvey| {
+        !cas.is_empty() && cas.iter().all(|ca| ca.as_ref() != survey.certificates.get(PEER_CA))
+    };
+    for node in nodes.iter_mut().filter(|node| node.survey.as_ref().is_ok_and(is_cut_off)) {
+        node.survey = Err("it has another CA than the members that serve".to_owned());
     }
 }
 

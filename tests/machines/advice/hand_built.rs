@@ -79,8 +79,7 @@ type Pair = [&'static str; 2];
 pub(crate) fn scripts() -> Vec<Script> {
     let cases = cases();
     let in_gate = cases.iter().find(|case| has(case, IN_GATE));
-    let paired =
-        cases.iter().map(|case| script_of(case, "unlisted", in_gate == Some(case)));
+    let paired = cases.iter().map(|case| script_of(case, "unlisted", in_gate == Some(case)));
     let single = SINGLE_MACHINES.iter().map(|[state, source, settings, boot, others]| {
         let case = [
             state, source, settings, "plain", "one", "wizard", "etcd", "usual", "inside",

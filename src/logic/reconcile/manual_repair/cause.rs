@@ -5,10 +5,13 @@ use super::commands;
 use crate::{
     cluster::{MemberId, MemberName},
     logic::{
-        diagnose::{evidence::Evidence, unit},
+        diagnose::{
+            evidence::{Evidence, UnitState},
+            unit,
+        },
         findings::{Diagnosis, Finding, FindingId, Key, found, placeholder, values},
         script::quote,
-        survey::service::Service,
+        survey::{Facts, service::Service},
     },
 };
 
@@ -44,11 +47,40 @@ enum Work {
     Correct { purpose: &'static str, command: String },
 }
 
+/// Why a running member is not part of the quorum, if its log has a known cause.
+pub(super) fn left_out(node: &str, facts: &Facts, service: &Service) -> Option<Diagnosis> {
+    let evidence = Evidence::parse_service(service.evidence.as_ref()?);
+    // A member that only this computer cannot ask may serve, and have old errors in its log.
+    let has_no_quorum = match facts.running() {
+        Some(etcd) => !etcd.has_quorum() && !etcd.is_learner(),
+        None => facts.process.is_some() && evidence.state() == UnitState::Starting,
+    };
+    let log: Vec<_> = evidence.log.iter().map(String::as_str).collect();
+    let cause = unit::cause_in_log(&member_name(node)?, &log).filter(|_| has_no_quorum)?.finding();
+    let values = values!(
+        nodes = node,
+        fault = as_prose(cause.headline.trim_end_matches('.')),
+        reason = as_prose(&cause.cause),
+        unit = quote(&service.unit),
+        command = commands::apply_edit(service)
+    );
+    Some(found(Key::REPAIR_FIRST_LEFT_OUT, None, values).with_evidence(cause.evidence))
+}
+
+/// An import knows its first machine only by its host, which may be no valid member name.
+fn member_name(node: &str) -> Option<MemberName> {
+    node.parse().or_else(|_| "this-machine".parse()).ok()
+}
+
+/// A backtick would seem to begin a command.
+fn as_prose(text: &str) -> String {
+    text.replace('`', "'")
+}
+
 impl<'a> Cause<'a> {
     pub(super) fn find(node: &'a str, service: &'a Service) -> Option<Self> {
         let evidence = Evidence::parse_service(service.evidence.as_ref()?);
-        // An import knows its first machine only by its host, which may be no valid member name.
-        let name: MemberName = node.parse().or_else(|_| "this-machine".parse()).ok()?;
+        let name = member_name(node)?;
         let diagnosis =
             unit::own_cause(&name, &evidence, &format!(" && {}", commands::start(service)))?;
         Some(Self { node, service, diagnosis })
@@ -62,9 +94,7 @@ impl<'a> Cause<'a> {
     /// `replaceable` is the member's ID, if the others have a quorum, and so all the data.
     pub(super) fn repair(&self, replaceable: Option<MemberId>) -> Diagnosis {
         let Finding { headline, cause, .. } = self.diagnosis.finding();
-        // A backtick would seem to begin a command.
-        let [headline, reason] =
-            [headline.trim_end_matches('.'), &cause].map(|text| text.replace('`', "'"));
+        let [headline, reason] = [headline.trim_end_matches('.'), &cause].map(as_prose);
         let nodes = self.node;
 
         match self.work(replaceable) {

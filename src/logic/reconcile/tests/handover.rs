@@ -30,6 +30,11 @@ fn without_quorum(world: &mut World) {
     }
 }
 
+fn with_one_left_out(world: &mut World) {
+    world.node(3).queries.running = Answer::Unknown;
+    world.node(3).unit.insert("ActiveState".to_owned(), "activating".to_owned());
+}
+
 fn with_a_name_to_lose(world: &mut World) {
     world.tls(1).local_names.insert("localhost".to_owned());
     world.tls(1).other_names.insert("etcd.example.org".to_owned());
@@ -52,6 +57,7 @@ fn a_takeover_that_would_fail_gives_way_to_its_reason() {
     for (change, reason) in [
         (from_a_shell as fn(&mut World), "cannot-take-over/own-unit"),
         (without_quorum, "repair-first/apart"),
+        (with_one_left_out, "repair-first/apart"),
         (with_a_name_to_lose, "names-needed/takeover"),
     ] {
         let keys = vec![reason.to_owned(), "takeover/later".to_owned()];

@@ -21,7 +21,11 @@ pub(super) fn finding(config: &RunConfig, overview: &Overview) -> Option<Diagnos
     let Overview { surveys, assessment, plan, known } = overview;
     let consents = &config.request.consents;
     let is_managed = surveys.values().any(|node| node.facts.is_managed());
-    if (known.is_none() && consents.adopt.is_none()) || is_managed {
+    // A file that predicts the members' IDs, or has their token, needs no adoption.
+    let is_recognized = assessment.existing.is_some()
+        && !assessment.observed.unconfirmed
+        && surveys.values().any(|node| node.facts.is_foreign());
+    if (known.is_none() && consents.adopt.is_none() && !is_recognized) || is_managed {
         return None;
     }
 
