@@ -67,6 +67,14 @@ pub fn predicted(members: &[(MemberName, Address, MemberId)]) -> Vec<KnownMember
         .collect()
 }
 
+/// The member list of an etcd that someone else has set up, and that the run has not changed. The
+/// cluster file does not [predict](predicted) that list. Empty if it is unknown.
+#[must_use]
+pub fn foreign(run: &RunView) -> Option<&[KnownMember]> {
+    let lists = run.nodes.iter().filter_map(|node| node.seen.as_ref()?.foreign_members.as_deref());
+    lists.max_by_key(|list| list.len()).filter(|_| !run.is_confirmed())
+}
+
 /// Renders the member list of the first member that responded.
 #[must_use]
 pub fn observed(state: &RunView) -> Option<String> {

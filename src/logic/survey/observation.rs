@@ -30,6 +30,9 @@ pub struct NodeSeen {
     /// Set if the node's member has answered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leadership: Option<Leadership>,
+    /// The member list of an etcd that someone else has set up. Empty if that etcd gave none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub foreign_members: Option<Vec<KnownMember>>,
 }
 
 /// What a survey logs of a member's answer.

@@ -16,7 +16,7 @@ pub(crate) fn overlay_text(cx: &Context, step: Option<Step>) -> Option<String> {
             .map(|file| format!("{}\n{}\n", file.path, file.diff.join("\n")))
             .join("\n"),
         Overlay::Table => {
-            let (members, has_learners) = member_table::latest(cx);
+            let (members, has_learners) = member_table::shown(cx);
             etcdctl_table(&members, has_learners)
         }
         _ => return None,

@@ -17,7 +17,7 @@ pub use self::{listing::lines, response::ResponseTimes};
 use crate::{
     cluster::url::Url,
     logic::{
-        run_view::{RunView, table::predicted},
+        run_view::{RunView, table},
         survey::observation::KnownMember,
     },
     ui::screen::frame::Context,
@@ -32,7 +32,7 @@ pub(crate) fn members(run: &RunView) -> (Vec<KnownMember>, bool) {
     }
     let plans = run.nodes.iter().map(|n| &n.plan);
     let planned: Vec<_> = plans.map(|p| (p.name.clone(), p.address, p.id)).collect();
-    (predicted(&planned), true)
+    (table::predicted(&planned), true)
 }
 
 /// The latest member list that etcd has reported, or else [`members`].
@@ -41,6 +41,14 @@ pub(crate) fn latest(cx: &Context) -> (Vec<KnownMember>, bool) {
     let listed: Vec<_> =
         cx.cluster().members.into_iter().filter_map(|member| member.entry).collect();
     (if listed.is_empty() { verified } else { listed }, has_learners)
+}
+
+/// The member list to show: [`latest`], but never a prediction in place of someone else's list.
+pub(crate) fn shown(cx: &Context) -> (Vec<KnownMember>, bool) {
+    let (latest, has_learners) = latest(cx);
+    let is_reported = cx.cluster().members.iter().any(|member| member.entry.is_some());
+    let foreign = table::foreign(&cx.run).filter(|_| !is_reported);
+    (foreign.map_or(latest, <[_]>::to_vec), has_learners)
 }
 
 /// A note that replaces the column of client URLs. `None` unless all started members serve clients

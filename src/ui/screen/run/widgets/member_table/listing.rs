@@ -34,7 +34,7 @@ pub(crate) fn draw_overlay(cx: &Context, theme: &Theme, mut writer: RowWriter<'_
     let panel = Panel::new("Member table").subtitle("etcdctl member list");
     let is_overlay = cx.overlay == Some(Overlay::Table);
     let mut writer = panel.active(is_overlay).fill(theme, &mut writer, 0);
-    let (members, has_learners) = super::latest(cx);
+    let (members, has_learners) = super::shown(cx);
     let mut lines = format((members, has_learners), writer.width());
     if has_learners && is_overlay && cx.is_lab() {
         lines.push(String::new());

@@ -6,7 +6,7 @@ use crate::{
     logic::{
         run_view::{
             cluster::{Member, MemberState},
-            table::predicted,
+            table,
         },
         status::MemberStatus,
         survey::{MemberAnswer, observation::KnownMember},
@@ -49,7 +49,7 @@ impl Row {
 pub(super) fn current(cx: &Context, times: Option<&ResponseTimes>) -> Vec<Row> {
     let row = |mut member: Member| {
         if member.entry.is_none() {
-            member.entry = planned_entry(cx, &member);
+            member.entry = expected_entry(cx, &member);
         }
         let live = answers(&member).then(|| live_values(cx, &member.name, times));
         Row { live: live.unwrap_or_default(), member }
@@ -67,10 +67,14 @@ fn live_values(cx: &Context, name: &str, times: Option<&ResponseTimes>) -> LiveV
     }
 }
 
-/// The member list entry predicted from the cluster file, for use until etcd has reported one.
-fn planned_entry(cx: &Context, member: &Member) -> Option<KnownMember> {
+/// The member's entry according to the survey or the cluster file, until a poll or the verification
+/// has got the list.
+fn expected_entry(cx: &Context, member: &Member) -> Option<KnownMember> {
+    if let Some(list) = table::foreign(&cx.run) {
+        return list.iter().find(|entry| Some(entry.id) == member.id).cloned();
+    }
     let node = cx.run.nodes.iter().find(|node| node.plan.name.as_str() == member.name)?;
-    predicted(&[(node.plan.name.clone(), node.plan.address, member.id?)]).pop()
+    table::predicted(&[(node.plan.name.clone(), node.plan.address, member.id?)]).pop()
 }
 
 fn answers(member: &Member) -> bool {
