@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
     Assessment, Inputs, findings,
-    manual_repair::{self, UnmanagedNodes},
+    manual_repair::{self, UnmanagedNodes, has_expired},
     obstacle,
     preflight::lost_names,
     reason,
@@ -102,10 +102,20 @@ fn running_apart(cluster: &Cluster, surveys: &Surveys, plan: &Plan) -> Option<Di
     let nodes = cluster.members.iter().enumerate().filter_map(|(index, member)| {
         let facts = &surveys.get(&member.name)?.facts;
         let runs = facts.process.is_some() && facts.is_foreign();
-        (runs && (!has_quorum || is_started(index))).then_some(&member.name)
+        // The plan gives a member with an expired certificate a new one.
+        let is_left_out = (is_started(index) || lacks_quorum(facts)) && !has_expired(facts);
+        (runs && (!has_quorum || is_left_out)).then_some(&member.name)
     });
     let nodes: Vec<_> = nodes.collect();
     // The only one that runs may just be waiting for the others, which the plan starts.
     let is_apart = nodes.len() > usize::from(!has_quorum);
     is_apart.then(|| found(Key::REPAIR_FIRST_APART, None, values!(nodes = list(&nodes))))
+}
+
+/// Whether a running voter is known to have no quorum. One that merely cannot be asked may serve.
+fn lacks_quorum(facts: &Facts) -> bool {
+    match facts.running() {
+        Some(etcd) => !etcd.has_quorum() && !etcd.is_learner(),
+        None => !facts.may_be_ready(),
+    }
 }

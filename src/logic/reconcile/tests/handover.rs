@@ -35,6 +35,10 @@ fn with_one_left_out(world: &mut World) {
     world.node(3).unit.insert("ActiveState".to_owned(), "activating".to_owned());
 }
 
+fn with_one_cut_off(world: &mut World) {
+    (world.etcd(3).serves_reads, world.etcd(3).leader) = (false, None);
+}
+
 fn with_a_name_to_lose(world: &mut World) {
     world.tls(1).local_names.insert("localhost".to_owned());
     world.tls(1).other_names.insert("etcd.example.org".to_owned());
@@ -58,11 +62,21 @@ fn a_takeover_that_would_fail_gives_way_to_its_reason() {
         (from_a_shell as fn(&mut World), "cannot-take-over/own-unit"),
         (without_quorum, "repair-first/apart"),
         (with_one_left_out, "repair-first/apart"),
+        (with_one_cut_off, "repair-first/apart"),
         (with_a_name_to_lose, "names-needed/takeover"),
     ] {
         let keys = vec![reason.to_owned(), "takeover/later".to_owned()];
         assert_eq!(takeover(foreign(change)), (keys, false));
     }
+}
+
+#[test]
+fn a_member_whose_certificate_has_expired_does_not_hinder_the_takeover() {
+    let world = foreign(|world| {
+        with_one_left_out(world);
+        world.tls(3).certificate = CertificateState::Unusable;
+    });
+    assert_eq!(takeover(world), (vec!["takeover".to_owned()], true));
 }
 
 #[test]
