@@ -114,8 +114,5 @@ fn running_apart(cluster: &Cluster, surveys: &Surveys, plan: &Plan) -> Option<Di
 
 /// Whether a running voter is known to have no quorum. One that merely cannot be asked may serve.
 fn lacks_quorum(facts: &Facts) -> bool {
-    match facts.running() {
-        Some(etcd) => !etcd.has_quorum() && !etcd.is_learner(),
-        None => !facts.may_be_ready(),
-    }
+    facts.answers_without_quorum() || (facts.running().is_none() && !facts.may_be_ready())
 }

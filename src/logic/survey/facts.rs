@@ -263,6 +263,11 @@ impl Facts {
         self.running().is_some_and(MemberAnswer::has_quorum)
     }
 
+    /// Whether the node's etcd has responded as a voter that is not part of a quorum.
+    pub fn answers_without_quorum(&self) -> bool {
+        self.running().is_some_and(|etcd| !etcd.has_quorum() && !etcd.is_learner())
+    }
+
     /// The node's certificates, if they have been compared with those on this computer.
     pub fn tls(&self) -> Option<&Tls> {
         self.queries.tls.found()

@@ -52,7 +52,7 @@ pub(super) fn left_out(node: &str, facts: &Facts, service: &Service) -> Option<D
     let evidence = Evidence::parse_service(service.evidence.as_ref()?);
     // A member that only this computer cannot ask may serve, and have old errors in its log.
     let has_no_quorum = match facts.running() {
-        Some(etcd) => !etcd.has_quorum() && !etcd.is_learner(),
+        Some(_) => facts.answers_without_quorum(),
         None => facts.process.is_some() && evidence.state() == UnitState::Starting,
     };
     let log: Vec<_> = evidence.log.iter().map(String::as_str).collect();

@@ -317,8 +317,8 @@ impl RunProgress {
         surveyed.is_some_and(|surveyed| old_address(member, &surveyed.facts).is_some())
     }
 
-    /// Schedules another survey of members that are still starting. Returns `false` if there are
-    /// none.
+    /// Schedules another survey of members that are still starting or looking for the leader.
+    /// Returns `false` if there are none.
     pub fn survey_starting_members(&mut self, config: &RunConfig) -> bool {
         let Some(existing) = self.existing.clone().filter(|existing| existing.members.is_some())
         else {
@@ -331,9 +331,11 @@ impl RunProgress {
         // A member whose address has changed cannot respond until it is restarted.
         for (name, progress) in self.nodes.iter_mut().filter(|(name, _)| !moved.contains(*name)) {
             let is_starting = |SurveyedNode { facts, .. }: &mut SurveyedNode| {
-                facts.is_unit_started()
+                let is_silent = facts.is_unit_started()
                     && facts.running().is_none()
-                    && facts.queries.inspection.failures.is_empty()
+                    && facts.queries.inspection.failures.is_empty();
+                // A takeover is refused beside such a member, which may only be missing its leader.
+                is_silent || (facts.is_foreign() && facts.answers_without_quorum())
             };
             if existing.role(name).entry().is_some()
                 && progress.surveyed.take_if(is_starting).is_some()
