@@ -166,12 +166,6 @@ pub(super) fn serving_member(
     responding_members(surveys).find(|etcd| etcd.cluster == id && etcd.has_quorum())
 }
 
-/// The members that a node's etcd lists, with or without a quorum.
-pub(super) fn local_member_list(facts: &Facts) -> Option<&Vec<KnownMember>> {
-    let listed = facts.running().map(|etcd| &etcd.members).filter(|list| !list.is_empty());
-    listed.or(facts.queries.peer_members.found())
-}
-
 /// The member list of that cluster, if its quorum depends on a member that was added and has never
 /// run.
 fn members_awaiting_join(
@@ -181,7 +175,7 @@ fn members_awaiting_join(
     let nodes = surveys.values().map(|node| &node.facts);
     nodes
         .filter(|facts| facts.owner().is_some_and(|(_, cluster)| cluster == id))
-        .filter_map(local_member_list)
+        .filter_map(Facts::local_member_list)
         .find(|members| needs_unstarted_voter(members, surveys, id))
         .cloned()
 }
@@ -208,7 +202,7 @@ fn is_running(
     cluster: ClusterId,
 ) -> bool {
     let lists_members = surveys.values().any(|node| {
-        node.facts.owner() == Some((member, cluster)) && local_member_list(&node.facts).is_some()
+        node.facts.owner() == Some((member, cluster)) && node.facts.local_member_list().is_some()
     });
     lists_members || responding_members(surveys).any(|etcd| etcd.id == member)
 }

@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::{
-    Inputs, KnownCluster, address, divergence,
-    existing::{local_member_list, responding_members},
-    file_version, firewall, succession,
+    Inputs, KnownCluster, address, divergence, existing::responding_members, file_version,
+    firewall, succession,
 };
 use crate::{
     cluster::{Address, Cluster, ClusterId, Digest, Identity, Member, MemberId, MemberName},
@@ -278,7 +277,7 @@ impl<'a> Observer<'a> {
 
     /// The entries of all member lists, old ones included.
     pub(super) fn entries(self) -> impl Iterator<Item = &'a KnownMember> {
-        let local = self.nodes().filter_map(|(_, facts)| local_member_list(facts));
+        let local = self.nodes().filter_map(|(_, facts)| facts.local_member_list());
         let answered = self.running().map(|etcd| &etcd.members);
         local.chain(answered).chain(self.lock().map(|lock| &lock.members)).flatten()
     }
@@ -465,7 +464,7 @@ impl<'a> Observer<'a> {
             matches!(certificate(facts), CertificateState::Current | CertificateState::Differs);
         let has_new_ca = is_new && runs_with_new_ca(facts);
         if let Some(etcd) = facts.running() {
-            return Some(self.report(etcd, local_member_list(facts), has_new_ca));
+            return Some(self.report(etcd, facts.local_member_list(), has_new_ca));
         }
         if !facts.is_unresponsive() {
             return None;
@@ -482,7 +481,7 @@ impl<'a> Observer<'a> {
             location: self.location(id),
             has_new_ca,
             consistent: false,
-            members: local_member_list(facts).map(|members| self.list(members)),
+            members: facts.local_member_list().map(|members| self.list(members)),
         })
     }
 
@@ -649,7 +648,7 @@ fn listed_addresses<'a>(
     let has_quorum = facts.has_quorum();
     let locked = if has_quorum { None } else { lock.map(|lock| &lock.members) };
 
-    local_member_list(facts).into_iter().chain(locked).flatten().filter_map(|entry| {
+    facts.local_member_list().into_iter().chain(locked).flatten().filter_map(|entry| {
         entry.peer_urls.iter().chain(&entry.client_urls).find_map(|url| Address::in_url(url))
     })
 }

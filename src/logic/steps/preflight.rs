@@ -548,11 +548,10 @@ pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
             version: Some(etcd.version),
             has_alarm: Some(etcd.is_full() || etcd.is_corrupt()),
         }),
-        foreign_members: node.facts.is_foreign().then(|| {
-            let answered = node.facts.running().map(|etcd| &etcd.members);
-            let listed = answered.filter(|members| !members.is_empty());
-            listed.or(node.facts.queries.peer_members.found()).cloned().unwrap_or_default()
-        }),
+        foreign_members: node
+            .facts
+            .is_foreign()
+            .then(|| node.facts.local_member_list().cloned().unwrap_or_default()),
     }
 }
 

@@ -27,6 +27,7 @@ use crate::{
         script::{layout, quote},
         survey::{
             MemberAnswer,
+            observation::KnownMember,
             obstacles::{LocalUnit, Obstacles, Override},
             records::{
                 Departure, FileVersion, InstalledSchedule, ReplacedValue, RestoreRecord, TimerState,
@@ -261,6 +262,12 @@ impl Facts {
     /// Whether the node's etcd has responded as part of a quorum.
     pub fn has_quorum(&self) -> bool {
         self.running().is_some_and(MemberAnswer::has_quorum)
+    }
+
+    /// The members that the node's etcd lists, with or without a quorum.
+    pub fn local_member_list(&self) -> Option<&Vec<KnownMember>> {
+        let listed = self.running().map(|etcd| &etcd.members).filter(|list| !list.is_empty());
+        listed.or(self.queries.peer_members.found())
     }
 
     /// Whether the node's etcd has responded as a voter that is not part of a quorum.
