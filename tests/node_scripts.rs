@@ -322,6 +322,7 @@ fn add_independent_scripts(scripts: &mut Scripts, cluster: &Cluster) {
     scripts.add_tasks([drill::stop(), drill::start(), schedule::remove(Step::Reset)]);
     let cut = drill::split::cut(&[member.address.ip()], &[2379, 2380].into());
     scripts.add_tasks([drill::split::set_timer(), cut, drill::split::heal()]);
+    scripts.add("fingerprint", [manual::checklist_fingerprint(cluster, ShellUser("jo"))]);
     scripts.add("renewal", [drill::renew_timer(drill::TIMER)]);
     let members: Vec<_> =
         cluster.members.iter().map(|member| (&member.name, member.address)).collect();

@@ -49,6 +49,22 @@ pub fn fingerprint(cluster: &Cluster) -> Script {
     script.include(include_str!("manual/fingerprint.sh")).build()
 }
 
+/// Like [`fingerprint`], for everything that the checklist of a setup reads.
+pub fn checklist_fingerprint(cluster: &Cluster, user: ShellUser<'_>) -> Script {
+    Script::builder()
+        .var("data", cluster.data_dir.display())
+        .var("user", user.0)
+        .var("starter", starter::SETTINGS)
+        .include(include_str!("manual/checklist_paths.sh"))
+        .include(include_str!("manual/fingerprint.sh"))
+        .build()
+}
+
+/// Whether the output of a fingerprint shows an etcd that is still starting.
+pub fn is_starting(fingerprint: &str) -> bool {
+    fingerprint.lines().any(|line| line == "ActiveState=activating")
+}
+
 /// The tasks that quorate would run itself, in a setup or in a change to an existing cluster.
 pub fn automatic_tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
     match &node.inputs.assignment {

@@ -9,7 +9,7 @@ use crate::{
         diagnose::evidence::Evidence,
         findings::Diagnosis,
         record::TaskOutcome,
-        script::{Step, Task, TaskId},
+        script::{Script, Step, Task, TaskId},
         steps::{
             SurveyedNode,
             install::{
@@ -39,7 +39,12 @@ pub enum Job {
     /// Run a task, and check it again.
     Apply(Box<Task>),
     /// Probe all tasks of a step that the user does manually. Read-only.
-    CheckManualStep(Step, Vec<Task>),
+    CheckManualStep {
+        step: Step,
+        tasks: Vec<Task>,
+        /// The probes are skipped while this script's output shows that the node is at rest.
+        fingerprint: Option<Script>,
+    },
     /// Find the steps in which one of these tasks is not done. Read-only.
     FindOpenSteps {
         tasks: Vec<Task>,

@@ -9,6 +9,7 @@ mod output;
 mod patience;
 mod peer_copy;
 mod progress;
+mod rest;
 mod survey;
 mod task;
 mod transfer;
@@ -173,8 +174,11 @@ impl Worker {
             return failed;
         }
 
-        if job.is_mutating() || matches!(job, Job::CheckManualStep(..)) {
+        if job.is_mutating() || matches!(job, Job::CheckManualStep { .. }) {
             self.probes = None;
+        }
+        if job.is_mutating() {
+            self.last_probe.wake();
         }
         let result = match job {
             Job::Survey { unreachable, hash_revision, .. } => {
@@ -184,7 +188,9 @@ impl Worker {
             Job::Unlock => Ok(self.unlock_node()),
             Job::Probe(tasks) => self.probe(&tasks),
             Job::Apply(task) => self.apply(&task),
-            Job::CheckManualStep(step, tasks) => self.check_manual_step(step, &tasks),
+            Job::CheckManualStep { step, tasks, fingerprint } => {
+                self.check_manual_step(step, &tasks, fingerprint.as_ref())
+            }
             Job::FindOpenSteps { tasks, only_if_changed } => {
                 self.find_open_steps(&tasks, only_if_changed)
             }

@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// The lab's name for the settings file before it is moved into place.
-const SETTINGS: &str = "etcd.default";
+pub(super) const SETTINGS: &str = "etcd.default";
 /// Explains the blanks. It leaves out their underscores, so that filling them in keeps it intact.
 const LEGEND: &str = "\
 # NAME:  this member's name, as in the list ETCD_INITIAL_CLUSTER.

@@ -102,6 +102,7 @@ impl Coordinator {
     fn recheck(&mut self, is_delayed: bool) {
         let delay = if is_delayed { by_hand::RECHECK_DELAY } else { Duration::ZERO };
         let due = Instant::now() + delay;
+        self.run.request_check();
         // Continuous typing must not postpone the next check.
         self.next_check = self.next_check.map(|scheduled| scheduled.min(due));
     }

@@ -15,7 +15,7 @@ use crate::{
     logic::{
         record::{By, Event, StepOutcome, guidance::ManualMode},
         run_view::RunView,
-        script::{Step, Task},
+        script::{Script, Step, Task},
     },
     runtime::engine::config::RunConfig,
 };
@@ -52,6 +52,10 @@ struct ManualStep {
     mode: ManualMode,
     /// `None` until they are built from a new survey.
     tasks: Option<Vec<Task>>,
+    /// `None` in a change to an existing cluster, whose checklists ask the other members too.
+    fingerprint: Option<Script>,
+    /// The user has entered a command, or has asked for a check, so the next one is not skipped.
+    is_requested: bool,
     /// The task that quorate runs next for the user.
     automatic: Option<Task>,
     /// The next check is due.
@@ -76,6 +80,8 @@ pub struct Polling {
     /// The node on the user's screen, once the run follows their work on all nodes.
     selected: Option<MemberName>,
     count: usize,
+    /// See [`ManualStep::is_requested`]. The next poll passes it on.
+    is_requested: bool,
 }
 
 #[derive(Clone, Copy, Debug)]

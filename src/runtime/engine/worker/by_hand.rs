@@ -1,14 +1,14 @@
 //! Checks a step that the user does by hand, and reports the mistakes.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Instant};
 
-use super::Worker;
+use super::{Worker, rest::Rest};
 use crate::{
     logic::{
         diagnose,
         findings::Diagnosis,
         record::Event,
-        script::{Step, Task, TaskId, task::probe_passed},
+        script::{Script, Step, Task, TaskId, task::probe_passed},
         training::{feedback::Feedback, handout, manual},
     },
     runtime::{
@@ -23,9 +23,7 @@ impl Worker {
         tasks: &[Task],
         only_if_changed: bool,
     ) -> Result<JobResult, HostError> {
-        let fingerprint = manual::fingerprint(&self.config.cluster);
-        let answers = self.run(&[&fingerprint], &mut |_, _, _| {})?;
-        let output = answers.into_iter().map(|answer| answer.stdout).collect();
+        let output = self.take_fingerprint(&manual::fingerprint(&self.config.cluster))?;
         if !self.last_probe.update_fingerprint(output) && only_if_changed {
             return Ok(JobResult::OpenSteps(None));
         }
@@ -36,31 +34,48 @@ impl Worker {
         Ok(JobResult::OpenSteps(Some(open.map(|(task, _)| task.id.step).collect())))
     }
 
-    /// Checks what the user has done, and reports what has changed since the last check.
+    fn take_fingerprint(&mut self, script: &Script) -> Result<String, HostError> {
+        let answers = self.run(&[script], &mut |_, _, _| {})?;
+        Ok(answers.into_iter().map(|answer| answer.stdout).collect())
+    }
+
+    /// Checks what the user has done, unless the node is at rest.
     pub(super) fn check_manual_step(
         &mut self,
         step: Step,
         tasks: &[Task],
+        fingerprint: Option<&Script>,
     ) -> Result<JobResult, HostError> {
+        let fingerprint = fingerprint.map(|script| self.take_fingerprint(script)).transpose()?;
+        if self.last_probe.rest.needs_check(tasks, fingerprint, Instant::now()) {
+            // A check that breaks off must not count.
+            let rest = std::mem::take(&mut self.last_probe.rest);
+            self.probe_manual_step(step, tasks)?;
+            self.last_probe.rest = rest;
+        } else {
+            self.emit(Event::Watched { node: self.member.name.clone(), step, mistakes: None });
+        }
+
+        let first_open = tasks.iter().find(|task| !self.last_probe.has_passed(&task.id));
+        Ok(JobResult::ManualStepChecked(first_open.map(|task| task.id.clone())))
+    }
+
+    /// Runs all probes, and reports what has changed since the last check.
+    fn probe_manual_step(&mut self, step: Step, tasks: &[Task]) -> Result<(), HostError> {
         let mistake_probe = diagnose::common_mistakes::probe(step);
         let scripts: Vec<_> = tasks.iter().map(|task| &task.probe).chain(&mistake_probe).collect();
         let answers = self.run(&scripts, &mut |_, _, _| {})?;
 
-        let mut first_open = None;
         let mut output = Vec::new();
         for (task, answer) in tasks.iter().zip(&answers) {
-            let passed = answer.status == 0;
-            if !passed && first_open.is_none() {
-                first_open = Some(task.id.clone());
-            }
             let probe_output = output_lines(answer);
-            self.report_manual_task(task, passed, &probe_output);
+            self.report_manual_task(task, answer.status == 0, &probe_output);
             output.extend(probe_output);
         }
 
         let mistake_output = answers.get(tasks.len()).map_or_default(output_lines);
         self.report_common_mistakes(step, &output, &mistake_output);
-        Ok(JobResult::ManualStepChecked(first_open))
+        Ok(())
     }
 
     /// Reports a probe's result, if it has changed since the last check.
@@ -119,9 +134,19 @@ pub(super) struct LastProbe {
     tasks: BTreeMap<TaskId, (bool, Vec<String>)>,
     findings: Option<(Step, Vec<Diagnosis>)>,
     fingerprint: Option<String>,
+    rest: Rest,
 }
 
 impl LastProbe {
+    /// Makes the next check run all probes.
+    pub(super) fn wake(&mut self) {
+        self.rest = Rest::default();
+    }
+
+    fn has_passed(&self, task: &TaskId) -> bool {
+        self.tasks.get(task).is_some_and(|(passed, _)| *passed)
+    }
+
     /// Records the output of [`manual::fingerprint`], and returns whether it has changed.
     fn update_fingerprint(&mut self, output: String) -> bool {
         self.fingerprint.replace(output) != self.fingerprint

@@ -23,7 +23,7 @@ pub(super) fn describe(job: &Job) -> Option<String> {
         }
         Job::Lock => "locking the node".to_owned(),
         Job::Probe(tasks) => format!("checking the step {}", tasks.first()?.id.step.title()),
-        Job::CheckManualStep(step, _) => format!("checking the step {}", step.title()),
+        Job::CheckManualStep { step, .. } => format!("checking the step {}", step.title()),
         Job::FindOpenSteps { .. } => "checking which steps are done".to_owned(),
         Job::Apply(task) => format!("the task \"{}\"", task.title),
         Job::Undo(task) => format!("undoing the task \"{}\"", task.title),

@@ -4,8 +4,8 @@
 //! steps are probed whenever something has changed there. That finds work that was done ahead, and
 //! finished work that was broken again.
 //!
-//! A node that is not on the screen costs one short script per poll. Its probes run when that
-//! script shows a change, and on every fifth poll.
+//! A node that is not on the screen costs one short script per poll. Its checklist is due when that
+//! script shows a change, and on every fifth poll. The worker skips it if the node is at rest.
 
 use std::collections::BTreeSet;
 
@@ -159,9 +159,15 @@ impl RunProgress {
         }
     }
 
+    /// Makes the next poll run the whole checklist on the user's screen.
+    pub fn request_check(&mut self) {
+        self.polling.is_requested = true;
+    }
+
     /// Marks the checks of one poll as due. Returns `false` if nothing is being polled.
     pub fn check_again(&mut self) -> bool {
-        let Polling { selected, count } = &mut self.polling;
+        let Polling { selected, count, is_requested } = &mut self.polling;
+        let is_requested = std::mem::take(is_requested);
         *count += 1;
         for (turn, (name, progress)) in (*count..).zip(&mut self.nodes) {
             if let Some(open) = progress.open_steps_mut() {
@@ -170,6 +176,7 @@ impl RunProgress {
             if let Some(watch) = progress.manual_step_mut() {
                 let is_shown = selected.as_ref().is_none_or(|selected| selected == name);
                 watch.due |= is_shown || turn % POLLS_PER_IDLE_CHECK == 0;
+                watch.is_requested |= is_shown && is_requested;
             }
         }
         selected.is_some() || self.is_watched()

@@ -44,13 +44,26 @@ pub(crate) fn next_check(run: &RunProgress, progress: &NodeProgress) -> Option<N
         (None, ..) => NextAction::Job(Job::SURVEY),
         (_, None, _) => NextAction::ByHand(ManualAction::Plan),
         (.., Some(task)) if open.is_some() => NextAction::Job(Job::Apply(Box::new(task.clone()))),
-        (_, Some(tasks), _) => NextAction::Job(Job::CheckManualStep(watch.step, tasks.clone())),
+        (_, Some(tasks), _) => NextAction::Job(Job::CheckManualStep {
+            step: watch.step,
+            tasks: tasks.clone(),
+            fingerprint: watch.fingerprint.clone().filter(|_| !watch.is_requested),
+        }),
     })
 }
 
 impl ManualStep {
     pub(super) fn new(step: Step, mode: ManualMode) -> Self {
-        Self { step, mode, tasks: None, automatic: None, due: true, was_incomplete: false }
+        Self {
+            step,
+            mode,
+            tasks: None,
+            fingerprint: None,
+            is_requested: false,
+            automatic: None,
+            due: true,
+            was_incomplete: false,
+        }
     }
 }
 
@@ -161,9 +174,12 @@ impl RunProgress {
         }
 
         let planned = checklist_event(node, step, mode, &tasks);
+        let is_setup = self.round().is_none();
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         if let Some(watch) = progress.manual_step_mut() {
             watch.tasks = Some(tasks);
+            watch.fingerprint =
+                is_setup.then(|| manual::checklist_fingerprint(&config.cluster, user));
         }
 
         if is_open && !progress.tasks.announced {
@@ -279,6 +295,7 @@ impl NodeProgress {
             return Vec::new();
         };
         watch.due = false;
+        watch.is_requested = false;
         if !is_in_step {
             return Vec::new();
         }
