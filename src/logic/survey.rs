@@ -55,8 +55,23 @@ use crate::{
 /// How much of a PEM file is read.
 const MAX_PEM_BYTES: usize = 200_000;
 
+/// The files that a run replaces only after it has kept a copy.
+const COPIED_FILES: [&str; 9] = [
+    layout::CA,
+    layout::CERT,
+    layout::KEY,
+    layout::CLIENT_CA,
+    layout::CLIENT_CERT,
+    layout::CLIENT_KEY,
+    layout::ROOT_USER_CERT,
+    layout::ROOT_USER_KEY,
+    layout::PROFILE,
+];
+
 /// Defines the shell function `has_localhost`, which succeeds if the node resolves that name.
 pub(crate) const HAS_LOCALHOST: &str = include_str!("survey/has_localhost.sh");
+/// Defines the shell function `runs_as_root`.
+pub(crate) const RUNS_AS_ROOT: &str = include_str!("survey/runs_as_root.sh");
 /// Defines the shell function `connect HOST PORT`.
 pub(crate) const CONNECT: &str = include_str!("survey/connect.sh");
 
@@ -69,8 +84,8 @@ const AWAIT_CRASH: &str = include_str!("survey/await_crash.sh");
 /// Defines the shell function `await_restart`.
 const AWAIT_RESTART: &str = include_str!("survey/await_restart.sh");
 
-/// Defines the shell function `started_at`.
-const STARTED_AT: &str = include_str!("survey/started_at.sh");
+/// Defines the shell functions `age_in_ticks` and `started_at`.
+pub(crate) const PROCESS_AGE: &str = include_str!("survey/process_age.sh");
 
 /// Builds the survey script for `member`. Its output parses into [`Facts`].
 pub fn script(cluster: &Cluster, member: &Member) -> Script {
@@ -109,6 +124,8 @@ fn build(name: &str, address: &str, peers: &[String], data_dir: &str) -> Script 
         .var("own_name", name)
         .var("own_address", address)
         .var("peers", peers.join(" "))
+        .var("copied_files", COPIED_FILES.join(" "))
+        .var("generated_files", [layout::DROP_IN, layout::WRAPPER].join(" "))
         .var("data_dir_entries", layout::DATA_DIR_ENTRIES)
         .var("min_free_kib", MIN_FREE_KIB)
         .var("state_dir", STATE_DIR)
@@ -132,6 +149,7 @@ fn build(name: &str, address: &str, peers: &[String], data_dir: &str) -> Script 
         .include(wal::HAS_NO_DATA)
         .include(TLS_PROGRESS)
         .include(layout::profile_is_managed())
+        .include(include_str!("survey/file_status.sh"))
         .include(include_str!("survey/restrictions.sh"))
         .include(include_str!("survey/survey.sh"))
         .build()

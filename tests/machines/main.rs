@@ -134,6 +134,7 @@ mod setup {
     pub(crate) mod baseline;
     pub(crate) mod bootstrap;
     pub(crate) mod documents;
+    pub(crate) mod programs;
     pub(crate) mod puppet;
     pub(crate) mod release;
     pub(crate) mod reset;
@@ -178,6 +179,7 @@ mod support {
     pub(crate) mod scenario;
     pub(crate) mod screen;
     pub(crate) mod slot;
+    pub(crate) mod trace;
     pub(crate) mod unit_log;
     pub(crate) mod university;
     pub(crate) mod user;
@@ -194,6 +196,7 @@ mod team {
 
 mod tui {
     pub(crate) mod any_order;
+    pub(crate) mod at_rest;
     pub(crate) mod attempts;
     pub(crate) mod by_hand;
     pub(crate) mod checklist;

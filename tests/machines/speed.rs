@@ -40,6 +40,10 @@ pub(crate) fn record_ratio(label: &str, ratio: f64, limit: f64) {
     record(Row(label.to_owned(), ratio, limit, ""));
 }
 
+pub(crate) fn record_count(label: &str, count: u32, limit: u32) {
+    record(Row(label.to_owned(), count.into(), limit.into(), "programs"));
+}
+
 /// A benchmark records the best of up to three runs of `scenario`. A test runs it once.
 pub(crate) fn record_quickest(
     label: &str,

@@ -18,7 +18,7 @@ use crate::{
         steps::{
             Assignment, NodeContext,
             configure::{data_dir, env_file},
-            files::{cat, probe_content},
+            files::{probe_content, write_text, write_text_for_group},
             install::{drop_in, tarball},
             private_keys,
             start::{self, restart_guard},
@@ -69,7 +69,7 @@ pub(super) fn staged_files(assignment: &Assignment, node: &NodeContext<'_>) -> V
     if node.release().is_some() && (moves_data || !has_managed_unit) {
         files.push(stage_public(LOCAL_UNIT_PATH, &tarball::unit::content(node.cluster)));
     } else if moves_data {
-        files.push(stage_public(drop_in::PATH, &drop_in::content(node.cluster, node.member)));
+        files.push(stage_public(layout::DROP_IN, &drop_in::content(node.cluster, node.member)));
     }
 
     if takes_over {
@@ -86,9 +86,7 @@ fn takeover_files(node: &NodeContext<'_>) -> Vec<StagedFile> {
         stage(KEY, |new| {
             Script::builder()
                 .include(private_keys::record(&node.files.key, KEY))
-                .include(cat(&key, new))
-                .line(format!("chgrp etcd {new}"))
-                .line(format!("chmod 0640 {new}"))
+                .include(write_text_for_group(&key, new, "etcd", "0640"))
         }),
         stage(&format!("{LOCAL_UNIT_PATH}.d"), |new| takeover::drop_ins(node.facts, new)),
     ];
@@ -114,7 +112,7 @@ fn stage(path: &str, write: impl FnOnce(&str) -> ScriptBuilder) -> StagedFile {
 
 /// Stages a file that anyone can read.
 fn stage_public(path: &str, content: &str) -> StagedFile {
-    stage(path, |new| cat(content, new).line(format!("chmod 0644 {new}")))
+    stage(path, |new| write_text(content, new, "0644"))
 }
 
 fn ca_files<'a>(

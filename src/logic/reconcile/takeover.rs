@@ -11,7 +11,7 @@ use crate::{
         steps::{
             NodeContext, NodeFiles, NodeInputs, SurveyedNode,
             configure::{env_file, etcdctl_profile},
-            files::cat,
+            files::write_text,
         },
         survey::{Facts, process::Process, settings},
     },
@@ -80,8 +80,7 @@ pub(super) fn drop_ins(facts: &Facts, new: &str) -> ScriptBuilder {
         .args(&files)
         .include(include_str!("takeover_logs.sh"))
         .line(format!("install -d -m 0755 {new}"))
-        .include(cat(&content, &format!("{new}/20-log-file.conf")))
-        .line(format!("chmod 0644 {new}/20-log-file.conf"))
+        .include(write_text(&content, &format!("{new}/20-log-file.conf"), "0644"))
 }
 
 /// Where the user's own profile for etcdctl goes, so that login shells still read it.

@@ -40,6 +40,13 @@ pub const LOCAL_UNIT_PATH: &str = "/etc/systemd/system/etcd.service";
 /// Identifies a unit written by any version of quorate.
 pub const UNIT_HEADER: &str = "# etcd from an upstream release, set up by quorate";
 
+/// quorate's addition to the package's unit. It sorts early, so that the user's own take precedence.
+pub const DROP_IN: &str = "/etc/systemd/system/etcd.service.d/10-quorate.conf";
+
+/// etcdctl for callers that read no profile. It precedes `/usr/bin` in the usual `PATH`, and package
+/// upgrades do not touch it.
+pub const WRAPPER: &str = "/usr/local/bin/etcdctl";
+
 /// The script that the backup timer runs.
 pub const BACKUP_SCRIPT: &str = "/usr/local/sbin/quorate-backup";
 

@@ -6,7 +6,7 @@ elif systemctl is-active -q firewalld 2>/dev/null &&
   echo 'filtered-by firewalld'
 fi
 
-if [ "$(id -u)" = 0 ]; then
+if runs_as_root; then
   for address; do
     [ -z "$(ip -o address show to "$address" 2>/dev/null)" ] || (read_firewall "$address")
   done

@@ -58,9 +58,9 @@ impl InstalledFiles {
             |key: &'static str| output.lines().filter_map(move |line| line.strip_prefix(key));
         Self {
             values: NodeValues::parse(&output.lines().collect::<Vec<_>>()),
-            listed: values("listed").next().map(parse_key_list),
-            kept: values("kept").flat_map(parse_key_list).collect(),
-            defaults: values("defaults").next().map(Defaults::parse),
+            listed: values(KEY_LIST_PREFIX).next().map(parse_key_list),
+            kept: values(KEPT_LIST_PREFIX).flat_map(parse_key_list).collect(),
+            defaults: values(DEFAULTS_PREFIX).next().map(Defaults::parse),
             certificate: values("pem ").flat_map(|line| [line, "\n"]).collect(),
         }
     }

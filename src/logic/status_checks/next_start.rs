@@ -31,8 +31,8 @@ use crate::{
         script::{
             Script, ScriptBuilder,
             layout::{
-                CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, ENV_FILE, KEY, LOCAL_UNIT_PATH,
-                RELEASES_DIR,
+                CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, DROP_IN, ENV_FILE, KEY,
+                LOCAL_UNIT_PATH, RELEASES_DIR,
             },
         },
         steps::install::{drop_in, tarball},
@@ -149,7 +149,7 @@ pub(super) fn unchecked(
 fn ask(observed: &Observed<'_>, node: &MemberName, report: &NodeReport) -> Option<Answers> {
     let cluster = observed.polled;
     let mut texts = BTreeMap::from([(LOCAL_UNIT_PATH, tarball::unit::content(cluster))]);
-    texts.extend(cluster.member(node).map(|own| (drop_in::PATH, drop_in::content(cluster, own))));
+    texts.extend(cluster.member(node).map(|own| (DROP_IN, drop_in::content(cluster, own))));
     // The folder's CA is known to work only if the members' certificates are from it.
     let files = observed.node_files.values().next();
     if let Some(files) = files.filter(|_| observed.members_ca.is_some_and(MembersCa::is_applied)) {

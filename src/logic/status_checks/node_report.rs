@@ -16,7 +16,7 @@ use crate::{
             preflight::{RECOMMENDED_FREE_KIB, disk_finding},
             verify::measurement::nearly_full,
         },
-        survey::records::TimerState,
+        survey::{RUNS_AS_ROOT, records::TimerState},
     },
 };
 
@@ -44,6 +44,7 @@ impl NodeReport {
         Script::builder()
             .var("data", cluster.data_dir.display())
             .var("backup_summary", BACKUP_SUMMARY)
+            .include(RUNS_AS_ROOT)
             .include(include_str!("node_report.sh"))
             .include(schedule::look_for_backups(cluster))
             .include(InstalledFiles::script())

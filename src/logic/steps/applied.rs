@@ -21,7 +21,7 @@ use crate::{
             task_name,
         },
         survey::{
-            Answer,
+            Answer, RUNS_AS_ROOT,
             records::{FileVersion, ReplacedValue},
             settings::READ_SETTINGS,
         },
@@ -135,6 +135,7 @@ impl NodeHistory {
         Script::builder()
             .var("state", STATE_DIR)
             .var("public", APPLIED_RECORD)
+            .include(RUNS_AS_ROOT)
             .include(include_str!("applied/history.sh"))
     }
 
@@ -183,8 +184,8 @@ mod tests {
                     &dir.join(Path::new(path).file_name().unwrap()).to_string_lossy(),
                 )
             });
-        let output =
-            node_shell().args(["-c", &format!("id() {{ echo 1000; }}\n{text}")]).output().unwrap();
+        let text = text.replace(RUNS_AS_ROOT, "runs_as_root() { false; }\n");
+        let output = node_shell().args(["-c", &text]).output().unwrap();
         (output.status.success(), String::from_utf8(output.stdout).unwrap())
     }
 

@@ -6,7 +6,8 @@
 use super::{
     NodeContext,
     files::{
-        DURABLE, ExpectedFile, back_up_existing, cat, temp_path, write_atomically, write_temp_file,
+        DURABLE, ExpectedFile, back_up_existing, temp_path, write_atomically, write_temp_file,
+        write_text, write_text_for_group,
     },
     private_keys,
 };
@@ -81,8 +82,8 @@ fn replace_pair(node: &NodeContext<'_>) -> Task {
     let change = Script::builder()
         .line("set -e")
         .include(private_keys::record(&node.files.key, KEY))
-        .include(write_temp_file(CERT, "root:root", "0644", |temp| cat(&node.files.cert, temp)))
-        .include(write_temp_file(KEY, "root:etcd", "0640", |temp| cat(&key_line, temp)))
+        .include(write_temp_file(CERT, |temp| write_text(&node.files.cert, temp, "0644")))
+        .include(write_temp_file(KEY, |temp| write_text_for_group(&key_line, temp, "etcd", "0640")))
         .include(DURABLE)
         .include(back_up_existing(CERT, node.facts))
         .include(back_up_existing(KEY, node.facts))
@@ -116,10 +117,16 @@ fn private_file(step: Step, name: &str, path: &str, key: &LocalFile, facts: &Fac
     let expected = ExpectedFile::private(path, &key.digest);
     let line = format!("{}\n", key.placeholder());
     let write = |temp: &str| {
-        Script::builder().include(private_keys::record(key, path)).include(cat(&line, temp))
+        Script::builder()
+            .include(private_keys::record(key, path))
+            .include(write_text(&line, temp, "0600"))
     };
-    let mut change = write_atomically(path, "root:root", "0600", facts, write)
-        .line(format!("fsync {KEY_LEDGER}"));
+    let mut change = Script::builder()
+        .line("set -e")
+        .include(write_temp_file(path, write))
+        .include(DURABLE)
+        .include(back_up_existing(path, facts))
+        .line(format!("put_in_place {} {path} {KEY_LEDGER}", temp_path(path)));
     if facts.has_file(path) {
         // The dated copy has the old mode, which may be why the key is written again.
         change = change.line(format!("chmod o= {path}.[0-9]*"));
@@ -147,7 +154,7 @@ pub fn public_file(
     facts: &Facts,
 ) -> Task {
     let expected = ExpectedFile::public(path, content);
-    let write = write_atomically(path, "root:root", "0644", facts, |temp| cat(content, temp));
+    let write = write_atomically(path, facts, |temp| write_text(content, temp, "0644"));
     let change = expected.open_if_same(facts).include(write);
     Task::new(step, name, title, expected.probe().build(), change.build())
         .with_command(copy_command(path, "0644"))

@@ -61,9 +61,7 @@ pub(crate) fn settings(node: &NodeContext<'_>) -> Task {
     let probe = Script::builder()
         .line(format!("[ -e {path} ] || {{ echo '{path} does not exist'; exit 1; }}"))
         .include(env_file::probe_planned(node));
-    let write = write_atomically(path, "root:root", env_file::mode(node), node.facts, |temp| {
-        env_file::write_script(node, temp)
-    });
+    let write = write_atomically(path, node.facts, |temp| env_file::write_script(node, temp));
     let change = Script::builder().include(env_file::record_removed_keys(node)).include(write);
     let undo = Script::builder()
         .line(format!("[ -e {path} ] || exit 0"))

@@ -78,17 +78,15 @@ pub(crate) fn probe_content(path: &str, digest: &impl Display) -> ScriptBuilder 
 }
 
 /// Returns a script that writes a file atomically. The commands from `create` write a temporary
-/// file, which gets its final owner and mode, and is then put in place.
+/// file with its final owner and mode, which is then put in place.
 pub(crate) fn write_atomically(
     path: &str,
-    owner: &str,
-    mode: &str,
     facts: &Facts,
     create: impl FnOnce(&str) -> ScriptBuilder,
 ) -> ScriptBuilder {
     Script::builder()
         .line("set -e")
-        .include(write_temp_file(path, owner, mode, create))
+        .include(write_temp_file(path, create))
         .include(DURABLE)
         .include(back_up_existing(path, facts))
         .line(format!("put_in_place {} {path}", temp_path(path)))
@@ -98,17 +96,13 @@ pub(crate) fn write_atomically(
 /// The lessons quote these commands, so they have real paths instead of variables.
 pub(crate) fn write_temp_file(
     path: &str,
-    owner: &str,
-    mode: &str,
     create: impl FnOnce(&str) -> ScriptBuilder,
 ) -> ScriptBuilder {
     let temp = temp_path(path);
     let any = temp.trim_end_matches(".$$");
     Script::builder()
-        .line(format!(r#"for old in {any}*; do [ -d "/proc/${{old##*.}}" ] || rm -f "$old"; done"#))
+        .line(format!(r#"for old in {any}*; do [ ! -e "$old" ] || [ -d "/proc/${{old##*.}}" ] || rm -f "$old"; done"#))
         .include(create(&temp))
-        .line(format!("chown {owner} {temp}"))
-        .line(format!("chmod {mode} {temp}"))
 }
 
 /// The temporary name of a file. It contains the shell's process ID, so that no two writers share
@@ -129,8 +123,20 @@ pub(crate) fn back_up_existing(path: &str, facts: &Facts) -> String {
 }
 
 /// Writes `content`, which ends in a newline, to the path that the shell word `target` expands to.
-pub(crate) fn cat(content: &str, target: &str) -> ScriptBuilder {
-    Script::builder().line(format!("cat >{target} {}", here_doc(content)))
+/// The file belongs to root.
+pub(crate) fn write_text(content: &str, target: &str, mode: &str) -> ScriptBuilder {
+    write_text_for_group(content, target, "root", mode)
+}
+
+/// Like [`write_text`], for a file that one group has to read.
+pub(crate) fn write_text_for_group(
+    content: &str,
+    target: &str,
+    group: &str,
+    mode: &str,
+) -> ScriptBuilder {
+    let content = here_doc(content);
+    Script::builder().line(format!("install -g {group} -m {mode} /dev/stdin {target} {content}"))
 }
 
 #[cfg(test)]

@@ -37,9 +37,10 @@ login=$$
 until [ "$login" -le 1 ]; do
   read -r name <"/proc/$login/comm"
   case $name in sshd* | dropbear*) break ;; esac
-  login=$(sed -n 's/^PPid:[[:space:]]*//p' "/proc/$login/status")
-  # A parent that has just ended has no status.
-  login=${login:-1}
+  # The state and the parent follow the name. A process that has just ended has no such file.
+  read -r status <"/proc/$login/stat" || status=') Z 1'
+  status=${status##*) ? }
+  login=${status%% *}
 done
 [ "$login" -gt 1 ] || login=$$
 

@@ -15,27 +15,22 @@ pub mod restart_guard;
 
 use std::time::Duration;
 
-use super::{
-    NodeContext,
-    configure::env_file,
-    files::DURABLE,
-    install::{drop_in, tarball},
-};
+use super::{NodeContext, configure::env_file, files::DURABLE, install::tarball};
 use crate::{
     cluster::Member,
     logic::{
         plan::ChangeKind,
         script::{
             Script, ScriptBuilder, Step, Task, Transition,
-            layout::{CA, CLIENT_CA},
+            layout::{CA, CLIENT_CA, DROP_IN},
             task_name,
         },
-        survey::Facts,
+        survey::{Facts, PROCESS_AGE},
     },
 };
 
-/// Defines `read_unit`, which sets `$ActiveState`, `$SubState` and `$MainPID` with one call to
-/// systemd.
+/// Defines `read_unit`, which sets `$ActiveState`, `$MainPID` and other properties with one call
+/// to systemd.
 pub(crate) const READ_UNIT: &str = include_str!("start/read_unit.sh");
 /// Slightly longer than the 90 s that systemd gives etcd to start (`DefaultTimeoutStartSec=`).
 const READY_TIMEOUT: Duration = Duration::from_secs(100);
@@ -80,7 +75,7 @@ pub(crate) fn reload_units(facts: &Facts) -> Task {
     )
     .with_command("systemctl daemon-reload")
     .passed_in_survey(
-        unit_has(facts, "NeedDaemonReload", "no") && unit_has(facts, "DropInPaths", drop_in::PATH),
+        unit_has(facts, "NeedDaemonReload", "no") && unit_has(facts, "DropInPaths", DROP_IN),
     )
 }
 
@@ -95,7 +90,7 @@ pub(crate) fn enable_etcd(facts: &Facts) -> Task {
         Script::builder()
             .line("SYSTEMCTL_SKIP_SYSV=1 systemctl enable etcd || exit")
             .include(DURABLE)
-            .line("flush /etc/systemd/system/multi-user.target.wants")
+            .line("fsync /etc/systemd/system/multi-user.target.wants")
             .build(),
     )
     .with_command("systemctl enable etcd")
@@ -117,6 +112,7 @@ pub(crate) fn probe_started(node: &NodeContext<'_>) -> ScriptBuilder {
         .var("ca_files", ca_files.join(" "))
         .var("removed_keys_file", env_file::REMOVED_KEYS_FILE)
         .include(READ_UNIT)
+        .include(PROCESS_AGE)
         .include(include_str!("start/start_probe.sh"));
     match node.inputs.request.operation.restart_before() {
         Some(since) => probe
@@ -144,8 +140,9 @@ pub(crate) fn start_etcd(node: &NodeContext<'_>) -> Task {
         .flag("starts_first", first == Some(&node.member.name))
         .include(READ_UNIT)
         .include(restart_guard::await_exit(node.facts))
-        .line("systemctl reset-failed etcd 2>/dev/null")
         .line("read_unit")
+        .line("# Earlier starts count toward systemd's limit.")
+        .line(r#"[ "$ActiveState,$InactiveExitTimestampMonotonic" = inactive,0 ] || systemctl reset-failed etcd 2>/dev/null"#)
         .include_if(may_be_serving, restart_guard::restart_if_serving(node))
         .include(include_str!("start/start.sh"));
 
@@ -197,8 +194,7 @@ mod tests {
     fn a_probe_is_skipped_only_if_the_survey_saw_all_of_it_pass() {
         let facts =
             |lines: &str| Facts::parse(&format!("survey 1\n{lines}\nsurvey ends\n"), 0).unwrap();
-        let unit =
-            |stale| format!("unit NeedDaemonReload={stale}\nunit DropInPaths={}", drop_in::PATH);
+        let unit = |stale| format!("unit NeedDaemonReload={stale}\nunit DropInPaths={}", DROP_IN);
         assert!(reload_units(&facts(&unit("no"))).passed_in_survey);
         for lines in [&unit("yes"), "unit NeedDaemonReload=no", ""] {
             assert!(!reload_units(&facts(lines)).passed_in_survey, "{lines}");

@@ -22,9 +22,18 @@ print_log() {
     END { print "log " text }'
 }
 
-{ printf '%s\n' "$@"; cat "$note" 2>/dev/null; } | grep '^/' | xargs -r -d '\n' readlink -m | sort -u |
+# print_candidates DIR…: the absolute ones among these and in the note that have a member's folder, without links.
+print_candidates() {
+  [ ! -r "$note" ] || while IFS= read -r dir; do set -- "$@" "$dir"; done <"$note"
+  for dir; do
+    case $dir in /*) [ ! -d "$dir/member" ] || readlink -m "$dir" ;; esac
+  done
+}
+
+candidates=$(print_candidates "$@")
+[ -z "$candidates" ] || printf '%s\n' "$candidates" | sort -u |
   while IFS= read -r dir; do
-    if [ ! -d "$dir/member" ] || has_no_data "$dir"; then continue; fi
+    ! has_no_data "$dir" || continue
     printf 'dir %s\n' "$dir"
     set -- "$dir"/member/wal/*.wal
     [ -z "$wal_dir" ] || [ ! "$dir" -ef "$own" ] || set -- "$wal_dir"/*.wal

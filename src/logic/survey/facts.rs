@@ -19,7 +19,7 @@ use super::{
 use crate::{
     base::words::capitalize,
     cluster::{
-        Address, ClusterId, EtcdVersion, MemberId, PEER_PORT, Release, defaults::Defaults,
+        Address, ClusterId, Digest, EtcdVersion, MemberId, PEER_PORT, Release, defaults::Defaults,
         releases::Feature, url::Url,
     },
     logic::{
@@ -37,6 +37,9 @@ use crate::{
         },
     },
 };
+
+/// Far more than etcd has.
+const MAX_SETTINGS: usize = 200;
 
 /// A node's observed state. All fields but [`Self::queries`] come from the survey script.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -112,7 +115,9 @@ pub struct Facts {
     pub listeners: Vec<(u32, String)>,
     /// Files that quorate wrote or would replace: path and SHA-256.
     pub files: BTreeMap<String, String>,
-    /// The permission bits of [`Self::files`].
+    /// The same for the drop-in and etcdctl's wrapper, of which a run keeps no copy.
+    pub generated_files: BTreeMap<String, String>,
+    /// The permission bits of both kinds.
     pub file_modes: BTreeMap<String, u32>,
     /// The paths in [`Self::files`] that some version of quorate wrote.
     pub managed_files: BTreeSet<String>,
@@ -335,6 +340,8 @@ impl Facts {
         let [header, after] = [&schedule, &after].map(|bytes| String::from_utf8_lossy(bytes));
         facts.backup_schedule =
             prunable.and_then(|count| InstalledSchedule::parse(&header, &after, count));
+        facts.settings_lines.sort();
+        facts.settings_lines.truncate(MAX_SETTINGS);
         facts.process = Process::parse(output);
         facts.firewall = Firewall::parse(output);
         facts.never_written = !log.is_empty() && wal::has_client_writes(&log) == Some(false);
@@ -381,6 +388,9 @@ impl Facts {
             }
             ("file", [sum, name]) => {
                 self.files.insert((*name).to_owned(), (*sum).to_owned());
+            }
+            ("generated", [sum, name]) => {
+                self.generated_files.insert((*name).to_owned(), (*sum).to_owned());
             }
             ("mode", [mode, name]) => {
                 let mode = u32::from_str_radix(mode, 8).ok();
@@ -605,6 +615,11 @@ impl Facts {
     /// Whether the survey found a file at `path`. An env file without settings does not count.
     pub fn has_file(&self, path: &str) -> bool {
         if path == layout::ENV_FILE { self.has_settings() } else { self.files.contains_key(path) }
+    }
+
+    /// Whether the survey found this content in one of [`Self::generated_files`].
+    pub(crate) fn has_generated(&self, path: &str, digest: &Digest) -> bool {
+        self.generated_files.get(path).is_some_and(|sum| sum == digest.as_str())
     }
 
     /// Whether the node has the certificate and key of etcd's user root.

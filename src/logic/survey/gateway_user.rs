@@ -8,7 +8,7 @@
 use itertools::Itertools;
 use serde::Deserialize;
 
-use super::{Facts, STARTED_AT, local_etcd::process_ctl, process::Process};
+use super::{Facts, PROCESS_AGE, local_etcd::process_ctl, process::Process};
 use crate::{
     base::sanitize,
     logic::script::{Script, quote},
@@ -50,7 +50,7 @@ pub fn certificates_script(process: &Process) -> Option<Script> {
     let script = Script::builder()
         .var("cert", process.path(certificate_file(process)?))
         .var("pid", process.pid)
-        .include(STARTED_AT)
+        .include(PROCESS_AGE)
         .include(include_str!("gateway_user.sh"));
     Some(script.build())
 }

@@ -1,3 +1,6 @@
 has_localhost() {
-  grep -qsE '^[^#]*[[:space:]]localhost([[:space:]#]|$)' /etc/hosts || timeout 2 getent ahosts localhost >/dev/null
+  [ ! -r /etc/hosts ] || while read -r entry; do
+    case "${entry%%#*} " in *[[:space:]]localhost[[:space:]]*) return 0 ;; esac
+  done </etc/hosts
+  timeout 2 getent ahosts localhost >/dev/null
 }

@@ -126,7 +126,7 @@ pub fn script(
         .include(FATAL)
         .include(REVISION)
         .include(super::AWAIT_CRASH)
-        .include(super::STARTED_AT)
+        .include(super::PROCESS_AGE)
         .include(include_str!("inspect.sh"));
     calls.iter().fold(functions, ScriptBuilder::line).build().with_timeout(4 * timeout)
 }

@@ -4,8 +4,9 @@ shares_network() { [ "/proc/$1/ns/net" -ef /proc/self/ns/net ]; }
 # etcd counts if it has the cluster's data directory; without a cluster file, any etcd does.
 find_etcd() {
   ! is_etcd "$main" || return 0
-  # shellcheck disable=SC2013 # one number on each line
-  for pid in $(grep -ls '^etcd' /proc/[0-9]*/comm | cut -d / -f 3); do
+  # shellcheck disable=SC2013 # these paths have no spaces
+  for pid in $(grep -ls '^etcd' /proc/[0-9]*/comm); do
+    pid=${pid#/proc/} && pid=${pid%/comm}
     is_etcd "$pid" || continue
     case $(readlink "/proc/$pid/cwd") in /var/tmp/quorate-*) continue ;; esac
     if [ -n "$own_address" ] && ! grep -qs '^[^:]*:[^:]*:/system.slice/etcd\.service$' "/proc/$pid/cgroup"; then
@@ -25,8 +26,12 @@ setting() {
   if [ -n "$config" ]; then
     echo "$config" | tr -d "\"'\r" | sed -n "s/^ *$1: *\([^ ,#]*\).*/\1/p" | head -n 1
   else
-    echo "$started" | sed -n -e "/^process-arg --*$1\$/{n;s/^process-arg //p;q;}" \
-      -e "/^process-arg --*$1=\|^process-env $2=/{s/^[^=]*=//p;q;}"
+    printf '%s\n' "$started" | while IFS= read -r line; do
+      case $line in
+        "process-arg -$1" | "process-arg --$1") IFS= read -r line && printf '%s\n' "${line#process-arg }" && break ;;
+        "process-arg -$1="* | "process-arg --$1="* | "process-env $2="*) printf '%s\n' "${line#*=}" && break ;;
+      esac
+    done
   fi
 }
 
@@ -49,6 +54,9 @@ is_own_unit() {
   done
 }
 
+# read_words FILE: prints each word of a list in /proc on one line.
+read_words() { tr '\n\0' ' \n' <"$1"; }
+
 # Prints the facts of the process $main, and sets $own to its data directory, $wal to its wal-dir, and $own_unit.
 # Fails if there is no such process.
 describe_process() {
@@ -65,11 +73,17 @@ describe_process() {
     esac
     break
   done <"/proc/$main/cgroup"
-  started=$({
-    sed -z -e 1d -e 's/\n/ /g; s/^/process-arg /' "/proc/$main/cmdline"
-    sed -z -n 's/\n/ /g; s/^ETCD_/process-env &/p' "/proc/$main/environ"
-  } | tr '\0' '\n')
-  echo "$started"
+  started=$(
+    # The first word is the program. The shell's read joins all words, so it shows whether there are any others.
+    read -r words <"/proc/$main/cmdline"
+    [ "$words" = "$exe" ] || read_words "/proc/$main/cmdline" | {
+      read -r _ && while IFS= read -r word; do printf 'process-arg %s\n' "$word"; done
+    }
+    read_words "/proc/$main/environ" | while IFS= read -r word; do
+      case $word in ETCD_*) printf 'process-env %s\n' "$word" ;; esac
+    done
+  )
+  printf '%s\n' "$started"
   if [ -z "$own_unit" ] || [ -e "/run/systemd/transient/$own_unit" ]; then
     echo "process-launch $(stat -c %U "/proc/$main") $(readlink "/proc/$main/cwd")"
   fi

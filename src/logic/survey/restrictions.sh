@@ -29,7 +29,7 @@ survey_restrictions() {
     case $options in *,noexec*) echo "noexec_release $target" ;; esac
   fi
   # A link has the mode 777.
-  case $(stat --printf %a /opt /opt/etcd 2>/dev/null) in
+  case $(for path in /opt /opt/etcd; do load_status "$path"; printf %s "$mode"; done) in
     755 | 755755) ;;
     *) report_closed closed_release /opt/etcd/current ;;
   esac

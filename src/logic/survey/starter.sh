@@ -92,20 +92,32 @@ find_loop() {
 
 # is_usual_unit FILE: whether it is the package's unit or quorate's, whose settings the survey reads itself.
 is_usual_unit() {
-  grep -qxE 'EnvironmentFile=-?/etc/default/(etcd|%p)' "$1" &&
-    grep -qxE 'ExecStart=(/usr/bin/etcd [$]DAEMON_ARGS|/opt/etcd/current/etcd[^-]*)' "$1"
+  has_usual_settings='' has_usual_command=''
+  while read -r line; do
+    case $line in
+      EnvironmentFile=/etc/default/etcd | EnvironmentFile=-/etc/default/etcd) has_usual_settings=yes ;;
+      EnvironmentFile=/etc/default/%p | EnvironmentFile=-/etc/default/%p) has_usual_settings=yes ;;
+      ExecStart=/opt/etcd/current/etcd*-*) ;;
+      ExecStart=/opt/etcd/current/etcd* | "ExecStart=/usr/bin/etcd \$DAEMON_ARGS") has_usual_command=yes ;;
+    esac
+  done <"$1"
+  [ -n "$has_usual_settings" ] && [ -n "$has_usual_command" ]
 }
 
 # candidate_units FILE…: prints the unit files and drop-ins whose command may have etcd in it, or name a script that has.
 candidate_units() {
   commands=$(grep -HsE "$exec_start" "$@" </dev/null) programs=
   # A command may also name a huge log, or /proc/kmsg, which never ends.
-  for path in $(printf '%s\n' "$commands" | grep -o '/[A-Za-z0-9_./-]*' | sort -u); do
+  for path in $(printf '%s\n' "$commands" | grep -o '/[A-Za-z0-9_./-]*'); do
+    case "$programs " in *" $path "*) continue ;; esac
     if [ -x "$path" ] || [ "${path%.sh}" != "$path" ]; then programs="$programs $path"; fi
   done
   # shellcheck disable=SC2086 # these paths have no spaces or wildcards
   scripts=$(grep -Isl -D skip -d skip etcd /dev/null $programs)
-  printf '%s\n' "$commands" | grep -F -e etcd -e "${scripts:-etcd}" | cut -d : -f 1 | uniq
+  printf '%s\n' "$commands" | grep -F -e etcd -e "${scripts:-etcd}" | while IFS=: read -r file _; do
+    [ "$file" = "${last_file-}" ] || printf '%s\n' "$file"
+    last_file=$file
+  done
 }
 
 # names_etcd COMMAND: whether one of its words may be etcd's program or image, and is not just a folder of that name.
@@ -148,14 +160,18 @@ find_units() {
 # report_stray_data KNOWN…: reads the paths of databases, and prints their data directories. It leaves out the known
 # ones, those that quorate has moved aside, and those that a running etcd has locked. Any user can choose a name in /tmp.
 report_stray_data() {
-  sort -u | while read -r file; do
+  seen=' ' count=0
+  while [ $count -lt 10 ] && read -r file; do
     case $file in */aside.* | *.????????T??????Z* | /var/*/quorate* | *[!A-Za-z0-9_./@-]*) continue ;; esac
+    case $seen in *" $file "*) continue ;; *) seen="$seen$file " ;; esac
     for known; do
       # shellcheck disable=SC3013 # dash has it
       [ ! "$file" -ef "$known/member/snap/db" ] || continue 2
     done
-    ! flock -sn "$file" true || echo "stray-data ${file%/member/snap/db}"
-  done | head -n 10
+    flock -sn "$file" true || continue
+    echo "stray-data ${file%/member/snap/db}"
+    count=$((count + 1))
+  done
 }
 
 # find_stray_data OWN: prints the other data directories near the top of the file system. A folder on NFS can hang.

@@ -23,21 +23,34 @@ done
 [ ! -L /etc/systemd/system/multi-user.target.wants/etcd.service ] || echo "bootlink there"
 # Environment files after /etc/default/etcd override it.
 for f in ${files#*/etc/default/etcd}; do
-  read_settings "$f" 2>/dev/null | sed "s|^|override $f |"
+  read_settings "$f" prefix="override $f " 2>/dev/null
   grep -qsF "$f" /dev/null $(systemctl show etcd -p DropInPaths --value) || echo "unit-env $f"
 done
 firewall=$(read_firewall "$own_address")
 echo "$firewall"
-has_other_source= previous= to=
-# One process prints "PEER [via GATEWAY] dev DEVICE src SOURCE" for each peer that has a route.
-for word in $(printf 'route get %s\n' $peers | ip -force -batch - 2>/dev/null); do
-  case $previous in
-    src) echo "source $to $word"; [ "$word" = "$own_address" ] || has_other_source=yes ;;
-    via) ;;
-    *) case " $peers " in *" $word "*) to=$word ;; esac ;;
+# report_address DEVICE FAMILY ADDRESS/LENGTH FLAG…
+report_address() {
+  echo "address ${3%/*}"
+  marks=
+  for flag in deprecated temporary; do case " $* " in *" $flag "*) marks="$marks $flag" ;; esac; done
+  echo "interface $1 $3$marks"
+}
+# One process prints "INDEX: DEVICE inet ADDRESS/LENGTH FLAGS…" for each address, and then
+# "PEER [via GATEWAY] dev DEVICE src SOURCE" for each peer that has a route.
+network=$({ echo 'address show scope global' && printf 'route get %s\n' $peers; } | ip -o -force -batch - 2>/dev/null)
+has_other_source=
+while read -r to line; do
+  case "$to $line" in
+    *' inet '* | *' inet6 '*) report_address $line ;;
+    *' src '*)
+      [ "$to" != local ] || to=${line%% *}
+      source=${line#*src } && source=${source%% *}
+      echo "source $to $source"
+      [ "$source" = "$own_address" ] || has_other_source=yes ;;
   esac
-  previous=$word
-done
+done <<LINES
+$network
+LINES
 # Open connections outlive a firewall's rules, so only new ones show whether a member can restart. etcd logs
 # them as errors, so a running member tests them only if there is a reason to doubt.
 if [ "$state" != active ] || [ -n "$firewall$has_other_source" ] || ! profile_is_managed; then
@@ -66,17 +79,13 @@ read -r machine </etc/machine-id && echo "machine $machine"
 for f in /etc/ssh/ssh_host_*_key.pub; do
   read -r type key _ <"$f" && echo "hostkey $type $key"
 done 2>/dev/null
-ip -o addr show scope global 2>/dev/null | while read -r _ link _ address flags; do
-  echo "address ${address%/*}"
-  marks=
-  for flag in deprecated temporary; do case $flags in *"$flag"*) marks="$marks $flag" ;; esac; done
-  echo "interface $link $address$marks"
-done
 at=$data
 until [ -d "$at" ]; do at=${at%/*}; at=${at:-/}; done
+apt_locks='/var/lib/dpkg/lock-frontend /var/lib/dpkg/lock /var/lib/apt/lists/lock'
+read_statuses "$at/." /opt /opt/etcd $apt_locks $copied_files $generated_files "$data"/member/snap/db
+load_status "$at/."
+data_owner=$owner
 # How often the disk has flushed its writes since boot, and for how long: etcd waits for that.
-line=$(stat -L -c '%d %U' "$at")
-device=${line%% *} owner=${line#* }
 device=/sys/dev/block/$((device >> 8 & 4095)):$((device & 255 | device >> 12 & 1048320))
 # Flushes are counted per disk, not per partition.
 [ ! -e "$device/partition" ] || device=$device/..
@@ -125,10 +134,10 @@ survey_packages() {
     ! echo "$policy" | grep -qE '^ +[^ ]+ -[0-9]+$' ||
       grep -lsE '^Package:.*etcd' /etc/apt/preferences /etc/apt/preferences.d/* | sed 's/^/pinned /'
   fi
-  held=$(stat -c %i /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock /var/lib/apt/lists/lock 2>/dev/null)
-  pid=$(awk -v held="$held" 'BEGIN { n = split(held, a); for (i = 1; i <= n; i++) want[a[i]] = 1 }
-    { split($6, id, ":"); if (id[3] in want) { print $5; exit } }' /proc/locks)
-  [ -n "$pid" ] && echo "lock $pid $(cat "/proc/$pid/comm" 2>/dev/null)"
+  held=$(for f in $apt_locks; do ! load_status "$f" || echo ":$inode:"; done)
+  while read -r _ _ _ _ pid locked _; do
+    case $held in *":${locked##*:}:"*) echo "lock $pid $(cat "/proc/$pid/comm" 2>/dev/null)" && break ;; esac
+  done </proc/locks
   if [ -x /usr/bin/unattended-upgrade ]; then
     reboots='' when=''
     eval "$(apt-config shell reboots Unattended-Upgrade::Automatic-Reboot/b \
@@ -168,26 +177,35 @@ if [ $# -gt 0 ]; then
     [ "$comm" != etcd ] || main=$pid
   done
 fi
-set -- /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/etcd/kubernetes-key.pem \
-  /etc/etcd/client-ca.pem /etc/etcd/client.pem /etc/etcd/client-key.pem \
-  /etc/etcd/root-user.pem /etc/etcd/root-user-key.pem /etc/profile.d/etcdctl.sh
-# Some versions of uutils stop at the first missing file.
-for f; do
-  shift
-  [ ! -f "$f" ] || set -- "$@" "$f"
+set --
+for f in $copied_files; do
+  [ -f "$f" ] && load_status "$f" || continue
+  echo "mode $mode $f"
+  set -- "$@" "$f"
 done
-[ $# = 0 ] || sha256sum "$@" 2>/dev/null | while read -r sum name; do echo "file $sum $name"; done
-[ $# = 0 ] || stat -c 'mode %a %n' "$@" 2>/dev/null
+# The user's own etcdctl, a large program, may be in the place of one of these.
+for f in $generated_files; do
+  [ -f "$f" ] && load_status "$f" && [ "$size" -lt 10000 ] || continue
+  echo "mode $mode $f"
+  set -- "$@" "$f"
+done
+[ $# = 0 ] || sha256sum "$@" 2>/dev/null | while read -r sum name; do
+  case " $generated_files " in *" $name "*) echo "generated $sum $name" ;; *) echo "file $sum $name" ;; esac
+done
 survey_restrictions
 # etcd listens on localhost.
 has_localhost || echo "nolocalhost"
-[ -e /etc/default/etcd ] && read_settings /etc/default/etcd | LC_ALL=C sort | sed -e 's/^/setting /' -e 200q
+settings=
+[ ! -e /etc/default/etcd ] || settings=$(read_settings /etc/default/etcd prefix='setting ' comments="^($key_list|$kept_list|$defaults)")
+printf '%s\n' "$settings"
 is_configured=
 if profile_is_managed; then
   is_configured=yes
   echo "ours /etc/profile.d/etcdctl.sh"
 else
-  find_starters "$(readlink -m /etc/rc.local)" /etc/crontab /etc/cron.d/* /var/spool/cron/* /var/spool/cron/*tabs/* \
+  rc_local=/etc/rc.local
+  [ ! -L $rc_local ] || rc_local=$(readlink -m $rc_local)
+  find_starters "$rc_local" /etc/crontab /etc/cron.d/* /var/spool/cron/* /var/spool/cron/*tabs/* \
     /etc/supervisor/*.conf /etc/supervisor/conf.d/*.conf /etc/supervisord.conf /etc/supervisord.d/*.ini
   set -- /etc/systemd/system/*.wants/*@*.service
   for top in /etc /run /usr/local/lib /lib /usr/lib; do
@@ -197,7 +215,6 @@ else
   find_static_pods /etc/kubernetes/manifests/*
   find_stray_data "$data"
 fi
-[ -e /etc/default/etcd ] && grep -e "^$key_list" -e "^$kept_list" -e "^$defaults" /etc/default/etcd
 [ -x /opt/etcd/current/etcd ] && echo "upstream $(readlink /opt/etcd/current)"
 for f in /usr/local/bin/etcd /usr/local/bin/etcdctl /usr/local/bin/etcdutl; do
   # quorate's own files here are links, and a script.
@@ -215,7 +232,7 @@ if [ -e $unit ] && ! [ $unit -ef /dev/null ]; then
 fi
 [ -e /usr/bin/etcd ] && ! [ -x /usr/bin/etcd ] && echo "notexecutable $(stat -c %a /usr/bin/etcd)"
 [ -w "$at" ] || echo "readonly $at"
-if [ -d "$data" ] && [ "$owner" != etcd ]; then
+if [ -d "$data" ] && [ "$data_owner" != etcd ]; then
   ls -A "$data"/ | grep -vxE "$data_dir_entries" | head -n 4 | while IFS= read -r name; do
     # An etcd that has failed at once leaves only its folder, such as default.etcd.
     case $name in
@@ -234,12 +251,12 @@ if [ -d "$data"/member ] && ! has_no_data "$data"; then
     active*) ;;
     *' 0000000000000000-'*) head -c 32768 "$1" | base64 -w 3000 | sed 's/^/log /' ;;
   esac
-elif mount=$(findmnt -no TARGET -T "$at" | tail -n 1) && [ "$mount" != / ]; then
+elif mount=$(findmnt -no TARGET -T "$at") && mount=${mount##*"$newline"} && [ "$mount" != / ]; then
   # Only a private mount namespace sees what is underneath.
   ! unshare --mount sh -c 'umount -l "$0" && ls "$1"/member/wal/*.wal' "$mount" "$data" >/dev/null 2>&1 ||
     echo "hidden $mount"
 fi
-[ ! -e "$data"/member/snap/db ] || echo "db $(stat -c %s "$data"/member/snap/db)"
+! load_status "$data"/member/snap/db || echo "db $size"
 [ ! -r /etc/fstab ] || while read -r device target _ || [ -n "$device" ]; do
   case $device in '#'* | '') continue ;; esac
   case $target in /?*) target=${target%/} ;; *) continue ;; esac
@@ -288,10 +305,9 @@ if describe_process; then
   fi
   # In a container, the path may lead somewhere else.
   [ ! -d "/proc/$main/root$own" ] || [ "/proc/$main/root$own" -ef "$own" ] || own=/proc/$main/root$own
-elif [ -e /etc/default/etcd ]; then
-  own=$(read_settings /etc/default/etcd | sed -n 's/^ETCD_DATA_DIR=//p')
 else
-  own=
+  case $settings in *'setting ETCD_DATA_DIR='*) own=${settings#*setting ETCD_DATA_DIR=} ;; *) own= ;; esac
+  own=${own%%"$newline"*}
 fi
 own=${own:-/var/lib/etcd/default}
 set -- "${wal:-$own/member/wal}"/*.wal

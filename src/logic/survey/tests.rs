@@ -8,7 +8,7 @@ use super::*;
 const EXAMPLES: &str = include_str!("samples/survey-keys.txt");
 
 /// What comes before a key where the script prints it.
-const PRINTERS: [&str; 11] = [
+const PRINTERS: [&str; 12] = [
     "echo ",
     "echo \"",
     "echo '",
@@ -16,7 +16,8 @@ const PRINTERS: [&str; 11] = [
     "printf '",
     "\\n",
     "s/^/",
-    "s|^|",
+    "prefix=\"",
+    "prefix='",
     ":]]/",
     ":]]*/",
     "report_closed ",
@@ -57,9 +58,7 @@ fn every_key_that_the_script_prints_has_an_example() {
         ("firewall other", "say(\"other\""),
         ("firewall zone", "say(\"zone\""),
         ("hold", "${db:Status-Want}"),
-        ("mode", "'mode %a"),
         ("package", "'package ${Package}"),
-        ("process-env", "/process-env &"),
         ("replaced", " replaced "),
         ("restored", " restored "),
     ];
@@ -81,4 +80,58 @@ fn the_parser_reads_every_example() {
         assert!(matters_in(EXAMPLES) || matters_in(&with_flags), "the parser skips {line}");
     }
     assert_eq!(parse(EXAMPLES).queries, Queries::default());
+}
+
+fn output_of(script: &str) -> String {
+    let output = crate::logic::script::node_shell().args(["-uc", script]).output().unwrap();
+    String::from_utf8(output.stdout).unwrap()
+}
+
+#[test]
+fn settings_can_be_read_with_a_prefix_with_comments_and_without_some_names() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, "# Kept: a\n# Other\nETCD_B=1\nGOGC=5\nETCD_A_TOKEN=2\nETCD_B=3\n")
+        .unwrap();
+    for (options, expected) in [
+        ("", "ETCD_B=3\nETCD_A_TOKEN=2\n"),
+        ("prefix='a ' 'except=KEY|TOKEN'", "a ETCD_B=3\n"),
+        ("names=GOGC 'comments=^# Kept'", "# Kept: a\nGOGC=5\n"),
+    ] {
+        let call = format!("read_settings {} {options}", file.path().display());
+        assert_eq!(output_of(&format!("{}{call}", settings::READ_SETTINGS)), expected, "{options}");
+    }
+}
+
+#[test]
+fn one_call_of_stat_serves_each_path_and_a_missing_one_has_no_values() {
+    let dir = tempfile::tempdir().unwrap();
+    let script = format!(
+        "{}cd {}; echo 1 >'a b'; echo 123 >a; chmod 640 'a b'; ln -s nowhere link
+        read_statuses missing 'a b' a link
+        for path in 'a b' missing link; do load_status \"$path\"; echo \"$? $mode $size\"; done
+        load_status a; echo $size",
+        include_str!("file_status.sh"),
+        dir.path().display()
+    );
+    assert_eq!(output_of(&script), "0 640 2\n1  \n0 777 7\n4\n");
+}
+
+#[test]
+fn a_process_has_its_age_whatever_its_name_and_none_after_its_end() {
+    let dir = tempfile::tempdir().unwrap();
+    let script = format!(
+        "{PROCESS_AGE}cd {}; ln -s /bin/sh 'a) 1 2'; before=$(date +%s)
+        './a) 1 2' -c 'sleep 0.3; kill -STOP $$' & pid=$!
+        until grep -q '^State:.T' /proc/$pid/status; do sleep 0.05; done
+        echo $(age_in_ticks $pid) $(($(started_at $pid) - before))
+        kill -KILL $pid; wait; age_in_ticks $pid || echo ended",
+        dir.path().display()
+    );
+    let output = output_of(&script);
+    let [ticks, seconds, end] = output.split_whitespace().collect::<Vec<_>>()[..] else {
+        panic!("{output}")
+    };
+    assert!((29..6000).contains(&ticks.parse::<i64>().unwrap()), "{output}");
+    assert!((-1..60).contains(&seconds.parse::<i64>().unwrap()), "{output}");
+    assert_eq!(end, "ended");
 }

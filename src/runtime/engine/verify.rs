@@ -33,7 +33,7 @@ use crate::{
             stall::{self, Position},
             strain::{self, NodeOverload},
         },
-        survey::{MemberAnswer, response::RangeResponse},
+        survey::{MemberAnswer, PROCESS_AGE, response::RangeResponse},
     },
     pki::Bundle,
     runtime::ssh::{Cancel, Host, HostError, https::TlsFault},
@@ -52,10 +52,10 @@ const MIN_LOOP_RESTARTS: u32 = 3;
 /// The resolution of process start times in `/proc`.
 const CLOCK_TICK: Duration = Duration::from_millis(10);
 
-/// Prints etcd's unit state and uptime. The uptime is the difference between the start times of
-/// etcd and of a new process, both in clock ticks. systemd is not asked while `active_pid` runs.
+/// Prints etcd's unit state and uptime. systemd is not asked while `active_pid` runs.
 fn uptime_script(active_pid: Option<u32>) -> Script {
-    Script::builder().args(active_pid).include(include_str!("verify/uptime.sh")).build()
+    let functions = Script::builder().args(active_pid).include(PROCESS_AGE);
+    functions.include(include_str!("verify/uptime.sh")).build()
 }
 
 pub struct Verifier {
@@ -264,6 +264,10 @@ impl Verifier {
                     let may_resume = stall::may_be_cut_off(&reply.answer)
                         && node.firewall_changed_at.is_some_and(|at| at.elapsed() < RESUME_TIMEOUT);
                     if (self.has_settled(&reply.answer) || is_overdue) && !may_resume {
+                        // A check shares its connection with `status`, which a hanging tunnel would hold up.
+                        if !self.is_check && node.firewall_changed_at.is_none() {
+                            self.expect_connected_peers(host, &reply);
+                        }
                         return Ok(self.report_member(reply, measurement, emit));
                     }
                 }
@@ -280,6 +284,21 @@ impl Verifier {
             }
         }
         Ok(QueryOutcome::NoResponse)
+    }
+
+    /// If the member is connected to all others, their machines are not silent, so the paths to them
+    /// need no shell.
+    fn expect_connected_peers(&self, host: &mut dyn Host, reply: &Reply) {
+        let Some(connected) = &reply.metrics.peers else { return };
+        let is_connected = |other: &Member| {
+            let url = other.address.peer_url();
+            let mut listed = reply.answer.members.iter();
+            listed.any(|entry| connected.contains(&entry.id) && entry.peer_urls.contains(&url))
+        };
+        if self.others.iter().all(is_connected) {
+            let machines: Vec<_> = self.others.iter().map(|other| other.address.ip()).collect();
+            host.expect_answers_from(&machines);
+        }
     }
 
     fn has_settled(&self, seen: &MemberAnswer) -> bool {

@@ -23,7 +23,9 @@ pub const PROLOGUE: &str = "\
 set -u; export LC_ALL=C NEEDRESTART_SUSPEND=1; umask 077
 [ -n \"${is_clean-}\" ] || {
   export PATH=\"${PATH:+$PATH:}/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\"
-  unset POSIXLY_CORRECT $(env | sed -nE 's/^((ETCD|SYSTEMD_|GREP_)[A-Z0-9_]*)=.*/\\1/p')
+  unset POSIXLY_CORRECT $(set -f; for word in $(export -p); do
+    case ${word%%=*} in *[!A-Z0-9_]*) ;; ETCD* | SYSTEMD_* | GREP_*) echo \"${word%%=*}\" ;; esac
+  done)
   export no_proxy=\"${no_proxy:-${NO_PROXY:-invalid}}\" NO_PROXY='*'; is_clean=yes
 }
 printf '\\036MARK begin\\n'; printf '\\036MARK begin\\n' >&2
@@ -228,6 +230,15 @@ mod tests {
         let frame =
             |(index, text): (u64, &&str)| wrap(text.as_bytes(), &Delimiter::new("n0", index));
         (0..).zip(scripts).flat_map(|entry| frame(entry).to_vec()).collect()
+    }
+
+    #[test]
+    fn the_nodes_variables_for_etcd_are_dropped_whatever_the_others_contain() {
+        let variables =
+            b"export ETCDCTL_API=2 GREP_COLORS='a b' NOTE='* ETCD-1=a ETCD_.=b' MY_ETCD=1\n";
+        let script = frames(&["echo ${ETCDCTL_API-none} ${GREP_COLORS-none} $MY_ETCD \"$NOTE\""]);
+        let (stdout, _) = sh(&[variables.as_slice(), &script].concat());
+        assert_eq!(stdout, "<0:none none 1 * ETCD-1=a ETCD_.=b\n:0>");
     }
 
     #[test]

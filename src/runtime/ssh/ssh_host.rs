@@ -35,6 +35,10 @@ use crate::cluster::Secret;
 /// network.
 const HEARTBEAT_TIMEOUT: Duration = Duration::from_mins(1);
 
+/// Prints the effective user ID. On Linux, that takes no program.
+const PRINT_USER_ID: &[u8] = b"[ -r /proc/self/status ] || exec id -u
+while read -r key _ id _; do [ \"$key\" != Uid: ] || echo \"$id\"; done </proc/self/status";
+
 /// The root shell has the node's lock, which expires after a minute without a script.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(15);
 
@@ -206,7 +210,7 @@ impl SshHost {
 
     /// Checks that scripts run on the node as root.
     fn probe(&mut self) -> Result<(), ConnectError> {
-        let call = Call { script: b"id -u", as_root: true, timeout: REQUEST_TIMEOUT };
+        let call = Call { script: PRINT_USER_ID, as_root: true, timeout: REQUEST_TIMEOUT };
         let answers = self.run(&[call], &mut |_, _, _| {}).map_err(|e| match e {
             HostError::Cancelled => ConnectError::Cancelled,
             other => ConnectError::NoShell(other),

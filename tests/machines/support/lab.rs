@@ -251,7 +251,7 @@ impl Lab {
     }
 
     /// The process ID of the machine's systemd on this computer.
-    fn init_pid(&self, node: &str) -> String {
+    pub(crate) fn init_pid(&self, node: &str) -> String {
         let root = self.root(node);
         let find = "pgrep -P \"$(pgrep -f \"^systemd-nspawn .*-D $0 \")\"";
         let output = Command::new("sh").args(["-c", find]).arg(root).output().expect("pgrep");

@@ -252,10 +252,10 @@ fn play_random_order(lab: &Lab, mut random: Random) {
     assert_eq!(report.matches("can be read by anyone").count(), 1, "the handout's: {report}");
 }
 
-struct Setup<'a> {
+pub(super) struct Setup<'a> {
     lab: &'a Lab,
-    university: University<'a>,
-    student: Session,
+    pub(super) university: University<'a>,
+    pub(super) student: Session,
     /// For each node: how the report has to credit the steps that are done.
     credits: Vec<Vec<&'static str>>,
     /// The nodes whose shell is busy with `systemctl start`.
@@ -265,7 +265,7 @@ struct Setup<'a> {
 }
 
 impl<'a> Setup<'a> {
-    fn begin(lab: &'a Lab, university: University<'a>) -> Self {
+    pub(super) fn begin(lab: &'a Lab, university: University<'a>) -> Self {
         let mut setup = Self::at_lesson(lab, university);
         setup.student.open_shell();
         setup
@@ -319,7 +319,7 @@ impl<'a> Setup<'a> {
         }
     }
 
-    fn work_in_own_terminal(&mut self, node: usize) {
+    pub(super) fn work_in_own_terminal(&mut self, node: usize) {
         let step = self.take_step(node, BY_STUDENT);
         let name = self.lab.nodes()[node];
         let mut terminal = Session::in_own_terminal(self.lab, name);
@@ -353,7 +353,7 @@ impl<'a> Setup<'a> {
         self.wait_for_lone_start(node);
     }
 
-    fn quit(&mut self) {
+    pub(super) fn quit(&mut self) {
         println!("a break");
         self.student.press(&format!("{F2}q"));
         self.student.wait_for_exit();
@@ -376,7 +376,7 @@ impl<'a> Setup<'a> {
         self.come_back();
     }
 
-    fn come_back(&mut self) {
+    pub(super) fn come_back(&mut self) {
         let mut session = self.open_review();
         session.answer_each(&[("Enter guided", ENTER), ("▸ Cancel", "y\r")]);
         session.wait_until("the lab", STEP_TIMEOUT_FACTOR, |screen| {
@@ -391,7 +391,7 @@ impl<'a> Setup<'a> {
 
     /// Waits until the tabs show exactly the steps that are done.
     #[track_caller]
-    fn wait_for_progress(&mut self) {
+    pub(super) fn wait_for_progress(&mut self) {
         for node in 0..self.credits.len() {
             let marks = match self.credits[node].len() {
                 done if done == STEPS.len() && !self.has_quorum() => "✓✓✓…".to_owned(),

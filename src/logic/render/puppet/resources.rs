@@ -59,7 +59,7 @@ pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
     resources.extend([
         task(&data_dir::create(node.cluster, node.facts)),
         file(layout::PROFILE, &etcdctl_profile::profile(node)),
-        file(etcdctl_profile::WRAPPER, &etcdctl_profile::wrapper_script(node)).with("mode", "0755"),
+        file(layout::WRAPPER, &etcdctl_profile::wrapper_script(node)).with("mode", "0755"),
     ]);
 
     resources.extend(firewall::task(node).map(|task| open_firewall(&task, node)));
@@ -118,7 +118,7 @@ fn preflight(node: &NodeContext<'_>) -> Resource {
 fn package(node: &NodeContext<'_>) -> Vec<Resource> {
     let mut resources = vec![
         directory(drop_in::DIR),
-        file(drop_in::PATH, &drop_in::content(node.cluster, node.member)),
+        file(layout::DROP_IN, &drop_in::content(node.cluster, node.member)),
         task(&apt::mask_unit()),
         task(&apt::update_lists()),
     ];

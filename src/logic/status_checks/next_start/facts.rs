@@ -12,7 +12,7 @@ use crate::{
     logic::{
         script::{
             Script, ScriptBuilder,
-            layout::{APPLIED_RECORD, CA, CLIENT_CA, LOCAL_UNIT_PATH},
+            layout::{APPLIED_RECORD, CA, CLIENT_CA, DROP_IN, LOCAL_UNIT_PATH},
         },
         steps::install::drop_in,
         survey::{Answer, HAS_LOCALHOST},
@@ -24,7 +24,7 @@ const STARTED_LINK: &str = "/run/systemd/units/invocation:etcd.service";
 /// systemd makes this folder again at each reload.
 const GENERATED_UNITS: &str = "/run/systemd/generator";
 /// The public files whose text quorate knows, and which only a start reads.
-const COMPARED_FILES: [&str; 4] = [CA, CLIENT_CA, LOCAL_UNIT_PATH, drop_in::PATH];
+const COMPARED_FILES: [&str; 4] = [CA, CLIENT_CA, LOCAL_UNIT_PATH, DROP_IN];
 /// The kernel's clock for files advances at least this often.
 const CLOCK_TICK: Duration = Duration::from_millis(10);
 const PROPERTIES: &str = "LoadState,NeedDaemonReload,ActiveState,MainPID,InactiveExitTimestampMonotonic,\
@@ -123,7 +123,7 @@ impl<'a> Lines<'a> {
 }
 
 impl StartFacts {
-    /// Needs the function `read_settings`.
+    /// Needs the functions `read_settings` and `runs_as_root`.
     pub(super) fn script() -> ScriptBuilder {
         Script::builder()
             .var("properties", PROPERTIES)
@@ -283,15 +283,28 @@ fn started(lines: &Lines<'_>, files: &BTreeMap<PathBuf, Answer<FileInfo>>) -> Op
 }
 
 fn data_faults(lines: &Lines<'_>) -> Vec<(DataFault, PathBuf)> {
-    let kinds = [
-        (DataFault::Denied, "data-denied"),
-        (DataFault::Missing, "data-missing"),
-        (DataFault::Replaced, "data-replaced"),
-    ];
+    let kinds = [(DataFault::Missing, "data-missing"), (DataFault::Replaced, "data-replaced")];
     let of_kind = |(fault, kind)| {
         lines.all(kind).map(move |path| (fault, path.trim_end_matches(" (deleted)").into()))
     };
-    kinds.into_iter().flat_map(of_kind).collect()
+    let denied = denied_data(lines).map(|path| (DataFault::Denied, path));
+    denied.chain(kinds.into_iter().flat_map(of_kind)).collect()
+}
+
+/// The files and folders of the data that etcd's user can see, but not use.
+fn denied_data(lines: &Lines<'_>) -> impl Iterator<Item = PathBuf> {
+    let rights = lines.all("rights").filter_map(|line| line.split_once(' '));
+    let rights: BTreeMap<_, _> = rights.map(|(letters, path)| (path, letters)).collect();
+    let is_denied = move |path: &&str| {
+        let needed = match path.rsplit_once(['/', '.']) {
+            Some((_, "")) => "rwx",
+            Some((_, "snap")) => "r",
+            _ => "rw",
+        };
+        let granted = rights.get(path).filter(|letters| **letters != "unseen");
+        granted.is_some_and(|letters| !Right::all_in(letters).is_superset(&Right::all_in(needed)))
+    };
+    lines.all("data-path").filter(is_denied).map(|path| path.trim_end_matches('/').into())
 }
 
 fn texts(lines: &Lines<'_>) -> BTreeMap<PathBuf, String> {
@@ -300,4 +313,29 @@ fn texts(lines: &Lines<'_>) -> BTreeMap<PathBuf, String> {
         texts.entry(path.into()).or_default().extend([line, "\n"]);
     }
     texts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn data_is_denied_only_if_etcd_sees_it_and_lacks_a_right_that_it_needs() {
+        for (path, rights, is_denied) in [
+            ("/d/member/", ":rwx", false),
+            ("/d/member/", ":rx", true),
+            ("/d/member/snap/", ":rw", true),
+            ("/d/member/snap/db", ":rw", false),
+            ("/d/member/snap/db", ":r", true),
+            ("/d/member/wal/1.wal", ":r", true),
+            ("/d/member/snap/1.snap", ":r", false),
+            ("/d/member/snap/1.snap", ":", true),
+            ("/d/member/snap/*.snap", "unseen", false),
+        ] {
+            let output = format!("start data-path {path}\nstart rights {rights} {path}\n");
+            let expected = is_denied.then(|| (DataFault::Denied, PathBuf::from(path)));
+            assert_eq!(data_faults(&Lines::new(&output)), Vec::from_iter(expected), "{output}");
+        }
+        assert_eq!(data_faults(&Lines::new("start data-path /d/member/\n")), []);
+    }
 }

@@ -45,7 +45,7 @@ describe_settings() {
   settings=
   for file in $settings_files; do
     if [ -r "$file" ]; then
-      settings=$settings$(read_settings "$file" '[A-Za-z_][A-Za-z0-9_]*')$newline
+      settings=$settings$(read_settings "$file" 'names=[A-Za-z_][A-Za-z0-9_]*')$newline
     elif [ -e "$file" ] || [ ! -x "${file%/*}" ]; then
       say unread-settings "$file"
     fi
@@ -53,18 +53,26 @@ describe_settings() {
   say setting "$settings"
   case $settings in *//localhost:*) has_localhost || say unknown-host localhost ;; esac
 
-  arguments=$(tr '\0' '\n' <"/proc/$pid/cmdline")
+  # The shell's read joins all words, so it shows whether the program is the only one.
+  arguments=
+  read -r arguments <"/proc/$pid/cmdline"
+  [ "$arguments" = "$program" ] || arguments=$(tr '\0' '\n' <"/proc/$pid/cmdline")
   say argument "$arguments"
   [ ! -r "/proc/$pid/environ" ] || say running "$(tr '\0' '\n' <"/proc/$pid/environ")"
 }
 
 # Sets $uid, and $gids to the groups that the next start gives etcd, separated by commas.
 describe_account() {
-  uid=$(id -u "$user") || { say no-user "$user" && return 1; }
+  # uid=102(etcd) gid=103(etcd) groups=103(etcd),4(adm)
+  account=$(id "$user") || { say no-user "$user" && return 1; }
+  uid=${account#uid=} && uid=${uid%%[!0-9]*}
   gids=
+  IFS=,
+  set --
+  for group in ${account#* groups=}; do set -- "$@" "${group%%[!0-9]*}"; done
   IFS=' '
-  # shellcheck disable=SC2046,SC2086 # lists of words
-  set -- $(id -G "$user") $groups
+  # shellcheck disable=SC2086 # a list of words
+  set -- "$@" $groups
   IFS=$newline
   for group; do
     case $group in *[!0-9]*)
@@ -92,15 +100,17 @@ describe_paths() {
   done
 }
 
-# describe_access PATH…: root asks the kernel. The shell's own test does that, while uutils reads only the mode.
+# describe_access PATH…: root asks the kernel, also about $data_paths. The shell's own test does that, while uutils
+# reads only the mode.
 describe_access() {
   if [ -n "$is_root" ]; then
-    # shellcheck disable=SC2016 # the inner shell expands them
+    # shellcheck disable=SC2016,SC2086 # the inner shell expands them; one path on each line
     as_etcd sh -c 'for path; do
       rights=:
       for right in r w x; do ! test "-$right" "$path" || rights=$rights$right; done
+      [ -e "${path%/}" ] || rights=unseen
       printf "start rights %s %s\n" "$rights" "$path"
-    done' sh "$@"
+    done' sh "$@" $data_paths
   else
     # shellcheck disable=SC2012 # only ls shows an ACL
     ls -ldL "$@" | sed -n 's,^[^ ]*+ [^/]*,start acl ,p'
@@ -150,17 +160,8 @@ describe_data() {
   newest=$(set +f && for file in "$wal"/*.wal; do :; done && echo "$file")
   if [ -e "$newest" ]; then check_open "$newest"; else say data-missing "$wal"; fi
   find "/proc/$pid/fd" -lname '*.wal (deleted)' -printf 'start data-missing %l\n' -quit
-  [ -n "$has_account" ] || return 0
-  set +f
-  # shellcheck disable=SC2016 # the inner shell expands them
-  as_etcd sh -c 'for path; do
-    case $path in
-      */) [ -r "$path" ] && [ -w "$path" ] && [ -x "$path" ] ;;
-      *.snap) [ -r "$path" ] ;;
-      *) [ -r "$path" ] && [ -w "$path" ] ;;
-    esac || [ ! -e "${path%/}" ] || printf "start data-denied %s\n" "${path%/}"
-  done' sh "$data/member/" "$data/member/snap/" "$wal/" "$data/member/snap/db" "$wal"/*.wal "$data"/member/snap/*.snap
-  set -f
+  data_paths=$(set +f && printf '%s\n' "$data/member/" "$data/member/snap/" "$wal/" "$data/member/snap/db" "$wal"/*.wal "$data"/member/snap/*.snap)
+  say data-path "$data_paths"
 }
 
 (
@@ -169,10 +170,9 @@ describe_data() {
   cd / || exit 0
   describe_unit || exit 0
   describe_settings
-  has_account='' is_root=''
+  has_account='' is_root='' data_paths=''
   ! describe_account || has_account=yes
-  # shellcheck disable=SC3067 # every sh has -O
-  [ ! -O /proc/1 ] || is_root=yes
+  ! runs_as_root || is_root=yes
 
   # Every word that looks like a path, and the folders above it.
   # shellcheck disable=SC2046 # one path on each line
@@ -183,7 +183,6 @@ describe_data() {
         for (path = $i; path ~ /^\/[^\/]/ && !seen[path]++; sub(/\/[^\/]*$/, "", path)) print path
     }')
   describe_paths "$@"
-  [ -z "$has_account" ] || describe_access "$@"
   # shellcheck disable=SC2086 # one path on each line
   say text "$(grep -sIH . $compared_files)"
 
@@ -191,6 +190,7 @@ describe_data() {
     describe_program
     describe_data
   fi
+  [ -z "$has_account" ] || describe_access "$@"
   # The lines above may describe two processes, if etcd has stopped meanwhile. /proc can hide other users' processes.
   if [ -d "/proc/$pid" ] || [ "$(systemctl show etcd -p MainPID --value)" = "$pid" ]; then say still running; fi
 ) 2>/dev/null

@@ -9,7 +9,7 @@ use super::{
     questions::{Known, ask},
 };
 use crate::logic::{
-    script::layout::{APPLIED_RECORD, CA, CERT, ENV_FILE, KEY},
+    script::layout::{self, APPLIED_RECORD, CA, CERT, ENV_FILE, KEY},
     steps::install::drop_in,
 };
 
@@ -51,7 +51,7 @@ impl RunningNode {
         for path in [UNIT, ENV_FILE, APPLIED_RECORD, CA, CERT, "/bin/sh"] {
             node.file(path);
         }
-        node.file(drop_in::PATH);
+        node.file(layout::DROP_IN);
         node.file(PROGRAM).mode = "755";
         (node.file(KEY).mode, node.file(KEY).owner) = ("640", [0, 100]);
         let data = node.file(DATA);

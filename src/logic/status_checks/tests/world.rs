@@ -26,7 +26,9 @@ use crate::{
             served::{FolderCopy, ServedCertificate, ServedCertificates},
         },
         steps::{NodeFiles, configure::env_file},
-        survey::{MemberAnswer, observation::KnownMember, records::FileVersion},
+        survey::{
+            MemberAnswer, observation::KnownMember, records::FileVersion, settings::KEY_LIST_PREFIX,
+        },
     },
 };
 
@@ -214,7 +216,7 @@ impl Node {
     fn report(&self, n: u8, login: Login) -> NodeReport {
         let listed = self.applied.settings.keys().map(|flag| variable(flag)).join(" ");
         let mut parts = vec![
-            format!("disk 5000000 {}\nlisted  {listed}\n", self.free_kib),
+            format!("disk 5000000 {}\n{KEY_LIST_PREFIX} {listed}\n", self.free_kib),
             self.values(n),
             self.start(login).output(),
             self.record.public.clone(),

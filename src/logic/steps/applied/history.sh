@@ -1,11 +1,18 @@
+# shellcheck disable=SC3013 # every sh has -ef
 # Describes the runs that have changed this node, as far as this user can read their records.
-if [ "$(id -u)" = 0 ]; then
-  echo "last-run $(head -n 1 "$state/applied" 2>/dev/null)"
-  echo "replaced $(cat "$state/replaced" 2>/dev/null)"
+first_line() { read -r line 2>/dev/null <"$1" || line=; printf '%s\n' "$line"; }
+
+if runs_as_root; then
+  echo "last-run $(first_line "$state/applied")"
+  echo "replaced $(first_line "$state/replaced")"
 fi
 if [ ! -e "$state" ]; then
   echo 'last-run '
 # An older release replaces the record without its second name, whose text is then out of date.
-elif [ "$(stat -c %h "$public" 2>/dev/null || echo 0)" -gt 1 ]; then
-  sed '1s/^/last-run /; 1!s/^/recorded /' "$public" 2>/dev/null || :
+elif [ -r "$public" ] && { [ "$public" -ef "$state/applied" ] || [ "$(stat -c %h "$public")" -gt 1 ]; }; then
+  label=last-run
+  while IFS= read -r line; do
+    printf '%s %s\n' "$label" "$line"
+    label=recorded
+  done <"$public"
 fi

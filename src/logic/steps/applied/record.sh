@@ -1,7 +1,9 @@
 # print_record PEER_URL…: the text of the record. A setup has no $version, and keeps any that the node has.
 print_record() {
-  if [ -n "$version" ]; then echo "$version"; else head -n 1 "$state/applied" 2>/dev/null || echo 0; fi
+  first=$version
+  [ -n "$first" ] || read -r first 2>/dev/null <"$state/applied" || first=0
+  echo "$first"
   echo "change $change"
   printf 'member %s\n' "$@"
-  print_values | sed -E "/^setting [^=]*($unrecorded)/d"
+  print_values except="$unrecorded"
 }

@@ -1,5 +1,5 @@
 set -e
-mkdir -p "$state"
+[ -d "$state" ] || mkdir -p "$state"
 if [ -n "$version" ]; then
   echo "$replaced" >"$state/replaced.new"
   put_in_place "$state/replaced.new" "$state/replaced"

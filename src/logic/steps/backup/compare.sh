@@ -1,5 +1,9 @@
 # json_number NAME JSON
-json_number() { printf '%s\n' "$2" | sed -n "s/.*\"$1\":\(-\{0,1\}[0-9]*\).*/\1/p" | grep .; }
+json_number() {
+  case $2 in *"\"$1\":"[-0-9]*) ;; *) return 1 ;; esac
+  set -- "${2##*"\"$1\":"}"
+  echo "${1%%[!-0-9]*}"
+}
 
 own_status() { own_ctl endpoint status -w json 2>/dev/null; }
 

@@ -8,12 +8,15 @@ look_for() (
   folder=${1%/*}/
   [ ! -d "$folder" ] || [ -r "$folder" ] || { echo hidden; exit; }
   # A folder looks absent if one above it is closed.
-  until [ -d "$folder" ]; do folder=$(dirname "$folder"); done
+  until [ -d "$folder" ]; do folder=${folder%/*/}/; done
   [ -x "$folder" ] || echo hidden
 )
 
 # After `dir` has changed, only the timer's summary tells where the last backup went.
-last_prefix=$(sed -n 's/^backup [0-9]* [0-9]* \(.*_\)[^_]*_scheduled\.db$/\1/p' "$backup_summary" 2>/dev/null) || :
+last_prefix=
+[ ! -r "$backup_summary" ] || while read -r kind _ _ path; do
+  case $kind,$path in backup,/*_*_scheduled.db) last_prefix=${path%_*_scheduled.db}_ ;; esac
+done <"$backup_summary"
 case $(look_for "$backup_prefix"; look_for "${last_prefix:-$backup_prefix}") in
   *present*) echo 'scheduled-backups present' ;;
   '') echo 'scheduled-backups absent' ;;

@@ -19,7 +19,7 @@ use crate::{
         },
         steps::{
             NodeContext,
-            files::{DURABLE, cat, write_atomically},
+            files::{DURABLE, write_atomically, write_text},
         },
         survey::records::InstalledSchedule,
     },
@@ -84,8 +84,10 @@ fn install_after(node: &NodeContext<'_>, policy: &BackupPolicy, how: Delivery) -
         (None, _) => script.line(format!("rm -f {BACKUP_AFTER}")),
         (Some(command), Delivery::Inline) => {
             let content = here_doc(&format!("{}\n", after_file(command).placeholder()));
-            write_atomically(BACKUP_AFTER, "root:root", "0600", node.facts, |temp| {
-                script.line(format!("(umask 077 && base64 -d >{temp}) {content}"))
+            write_atomically(BACKUP_AFTER, node.facts, |temp| {
+                script
+                    .line(format!("install -m 0600 /dev/null {temp}"))
+                    .line(format!("base64 -d >{temp} {content}"))
             })
         }
         (Some(command), Delivery::ByUser) => script
@@ -122,7 +124,7 @@ pub(crate) fn install(node: &NodeContext<'_>, policy: &BackupPolicy, how: Delive
         .include(include_str!("probe_schedule.sh"));
 
     let write = |path, mode, content: &str| {
-        write_atomically(path, "root:root", mode, node.facts, |temp| cat(content, temp))
+        write_atomically(path, node.facts, |temp| write_text(content, temp, mode))
     };
     let change = Script::builder()
         .line(format!("systemd-analyze calendar {} || exit 1", quote(schedule)))

@@ -18,7 +18,7 @@ use crate::{
         },
         steps::{
             NodeContext, NodeInputs, Role,
-            files::{DURABLE, cat},
+            files::{DURABLE, write_text},
         },
         survey::{
             Facts,
@@ -399,7 +399,7 @@ pub(crate) const SET_JOINED: &str = include_str!("env_file/set_joined.sh");
 pub(crate) fn write_managed(node: &NodeContext<'_>, temp: &str) -> ScriptBuilder {
     Script::builder()
         .line(format!("temp={temp}"))
-        .include(cat(&content(node), r#""$temp""#))
+        .include(write_text(&content(node), r#""$temp""#, mode(node)))
         .var("data", node.moves_data_from().unwrap_or(&node.cluster.data_dir).display())
         .var("own_entry", own_entry(node.member))
         .var("joined_comment", JOINED_COMMENT)

@@ -10,7 +10,7 @@ use crate::{
     logic::{
         script::{
             Script, ScriptBuilder, Step, Task, fill,
-            layout::{CA, PROFILE_HEADER},
+            layout::{CA, PROFILE_HEADER, WRAPPER},
             move_aside,
             task::OUTDATED,
             task_name,
@@ -18,16 +18,15 @@ use crate::{
         steps::{
             NodeContext,
             configure::layout::{PROFILE, profile_is_managed},
-            files::{cat, write_atomically},
+            files::{
+                DURABLE, ExpectedFile, back_up_existing, temp_path, write_temp_file, write_text,
+            },
             install::tarball,
             private_keys,
         },
     },
 };
 
-/// The wrapper for callers that read no profile. It precedes `/usr/bin` in the usual `PATH`, and
-/// package upgrades do not touch it.
-pub(crate) const WRAPPER: &str = "/usr/local/bin/etcdctl";
 /// The wrapper puts the real etcdctl first in `PATH`, so that it never calls itself.
 pub(crate) fn wrapper_script(node: &NodeContext<'_>) -> String {
     let etcdctl = tarball::program(node.cluster, node.facts, node.inputs, "etcdctl");
@@ -94,30 +93,41 @@ pub fn task(node: &NodeContext<'_>) -> Task {
     let profile = profile(node);
     let wrapper = wrapper_script(node);
 
+    let wrapper_digest = Digest::of(wrapper.as_bytes());
+    let has_both = ExpectedFile::public(PROFILE, &profile).is_in(node.facts)
+        && node.facts.has_generated(WRAPPER, &wrapper_digest)
+        && node.facts.file_modes.get(WRAPPER) == Some(&0o755);
+
     let probe = Script::builder()
         .var("profile", PROFILE)
         .var("wrapper", WRAPPER)
         .var("outdated", OUTDATED)
         .var("profile_sha256", Digest::of(profile.as_bytes()))
-        .var("wrapper_sha256", Digest::of(wrapper.as_bytes()))
+        .var("wrapper_sha256", wrapper_digest)
         .include(profile_is_managed())
         .include(can_replace_wrapper())
         .include(include_str!("etcdctl_profile/probe.sh"));
 
+    let [new_profile, new_wrapper] = [PROFILE, WRAPPER].map(temp_path);
     let change = private_keys::begin_record()
-        .include(write_atomically(PROFILE, "root:root", "0644", node.facts, |temp| {
-            cat(&profile, temp)
-        }))
+        .line("set -e")
+        .include(write_temp_file(PROFILE, |temp| write_text(&profile, temp, "0644")))
+        .include(DURABLE)
+        .include(back_up_existing(PROFILE, node.facts))
         .include(can_replace_wrapper())
-        .line("can_replace_wrapper || exit 0")
-        .include(write_atomically(WRAPPER, "root:root", "0755", node.facts, |temp| {
-            cat(&wrapper, temp)
-        }));
+        .line(format!("can_replace_wrapper || {{ put_in_place {new_profile} {PROFILE}; exit; }}"))
+        .include(write_temp_file(WRAPPER, |temp| write_text(&wrapper, temp, "0755")))
+        // Like `put_in_place`, but the two files share the waits for the disk.
+        .line(format!("fsync {new_profile} {new_wrapper}"))
+        .line(format!("mv -fT {new_profile} {PROFILE}"))
+        .line(format!("mv -fT {new_wrapper} {WRAPPER}"))
+        .line("fsync /etc/profile.d /usr/local/bin");
 
     let title = "Set up etcdctl";
     Task::new(Step::Configure, task_name::ETCDCTL, title, probe.build(), change.build())
         .with_caption(format!("nano {PROFILE}"))
         .with_undo(remove_script())
+        .passed_in_survey(has_both)
 }
 
 /// Moves the profile aside and deletes the wrapper, which is only generated code.

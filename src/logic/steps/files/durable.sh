@@ -4,11 +4,14 @@
 fsync() { if [ -L /bin/sync ]; then sync -d "$@" && sync -f "$@"; else sync "$@"; fi; }
 # flush PATH…: the same for everything below a folder.
 flush() {
-  if [ -L /bin/sync ]; then
+  if [ $# = 1 ] && [ -f "$1" ] && [ ! -L "$1" ]; then
+    fsync "$1"
+  elif [ -L /bin/sync ]; then
     find "$@" ! -type l -exec sync -d {} + -exec sync -f {} +
   else
     find "$@" ! -type l -exec sync {} +
   fi
 }
-# put_in_place NEW TARGET: a power cut leaves the whole old TARGET, or the new one once this has returned.
-put_in_place() { flush "$1" && mv -fT "$1" "$2" && fsync "${2%/*}/"; }
+# put_in_place NEW TARGET [FILE]: a power cut leaves the whole old TARGET, or the new one once this has returned.
+# FILE shares the last wait for the disk.
+put_in_place() { flush "$1" && mv -fT "$1" "$2" && fsync "${2%/*}/" ${3:+"$3"}; }

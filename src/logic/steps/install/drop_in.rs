@@ -8,17 +8,15 @@
 use crate::{
     cluster::{Cluster, Digest, Member},
     logic::{
-        script::{Script, ScriptBuilder, Step, Task, task::OUTDATED, task_name},
+        script::{Script, ScriptBuilder, Step, Task, layout::DROP_IN, task::OUTDATED, task_name},
         steps::{
             NodeContext,
-            files::{REMOVE_GENERATED, cat, probe_content, write_atomically},
+            files::{REMOVE_GENERATED, probe_content, write_atomically, write_text},
         },
     },
 };
 
 pub(crate) const DIR: &str = "/etc/systemd/system/etcd.service.d";
-/// Sorts early, so that the user's own drop-ins take precedence.
-pub const PATH: &str = "/etc/systemd/system/etcd.service.d/10-quorate.conf";
 
 /// `$$` is systemd's way to write a `$` for the shell (systemd.service(5), "Command lines").
 pub(crate) fn content(cluster: &Cluster, member: &Member) -> String {
@@ -47,11 +45,14 @@ Restart=on-abnormal
 /// Runs before the packages are installed, because their installation reloads systemd anyway.
 pub fn task(node: &NodeContext<'_>) -> Task {
     let content = content(node.cluster, node.member);
-    let check_content = probe_content(PATH, &Digest::of(content.as_bytes()));
+    let digest = Digest::of(content.as_bytes());
+    let check_content = probe_content(DROP_IN, &digest);
     let create = |temp: &str| {
-        Script::builder().line(format!("install -d -m 0755 {DIR}")).include(cat(&content, temp))
+        Script::builder()
+            .line(format!("install -d -m 0755 {DIR}"))
+            .include(write_text(&content, temp, "0644"))
     };
-    let change = write_atomically(PATH, "root:root", "0644", node.facts, create);
+    let change = write_atomically(DROP_IN, node.facts, create);
     Task::new(
         Step::Install,
         task_name::AFTER_BOOT,
@@ -60,13 +61,14 @@ pub fn task(node: &NodeContext<'_>) -> Task {
         change.build(),
     )
     .with_caption("systemctl edit etcd")
+    .passed_in_survey(node.facts.has_generated(DROP_IN, &digest))
     .with_undo(remove_script(node.cluster, node.member))
 }
 
 /// Defines `remove_drop_in`, which deletes the drop-in, or moves it aside if it was edited.
 pub(super) fn remove_function(cluster: &Cluster, member: &Member) -> ScriptBuilder {
     Script::builder()
-        .var("drop_in", PATH)
+        .var("drop_in", DROP_IN)
         .var("drop_in_sha256", Digest::of(content(cluster, member).as_bytes()))
         .include(REMOVE_GENERATED)
         .include(include_str!("remove_drop_in.sh"))
@@ -78,7 +80,7 @@ fn remove_script(cluster: &Cluster, member: &Member) -> ScriptBuilder {
 
 /// Removes the drop-in, for `reset`.
 pub fn reset(cluster: &Cluster, member: &Member) -> Task {
-    let probe = format!("[ ! -e {PATH} ] || {{ echo '{PATH} is there'; exit 1; }}\n");
+    let probe = format!("[ ! -e {DROP_IN} ] || {{ echo '{DROP_IN} is there'; exit 1; }}\n");
     Task::new(
         Step::Reset,
         task_name::AFTER_BOOT,

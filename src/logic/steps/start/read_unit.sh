@@ -1,2 +1,2 @@
-ActiveState='' SubState='' MainPID=''
-read_unit() { eval "$(systemctl show etcd -p ActiveState,SubState,MainPID)"; }
+ActiveState='' SubState='' MainPID='' InactiveExitTimestampMonotonic=''
+read_unit() { eval "$(systemctl show etcd -p ActiveState,SubState,MainPID,InactiveExitTimestampMonotonic)"; }

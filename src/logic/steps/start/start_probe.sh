@@ -12,10 +12,7 @@ tr '\0' '\n' <"/proc/$MainPID/environ" | compare_settings 'runs with: ' || exit 
   ! grep -qz "^$key=" "/proc/$MainPID/environ" || grep -q "^$key=" /etc/default/etcd ||
     { echo "etcd still runs with $key"; exit 1; }
 done
-# When it was started: in ticks after the boot, which is known to the second.
-start=$(awk '/^btime / { boot = $2 }
-  FILENAME != "/proc/stat" { sub(/.*\) /, ""); print boot + 1 + int($20 / 100) }' \
-  /proc/stat "/proc/$MainPID/stat")
+start=$(started_at "$MainPID")
 for ca in $ca_files; do
   [ "$(stat -c %Y "$ca")" -le "$start" ] ||
     { echo "etcd runs with an older $ca: it reads that only at its start"; exit 1; }

@@ -6,7 +6,15 @@ done
 
 # Sets $icmp_errors to the number of "destination unreachable" messages that this machine has received.
 count_icmp_errors() {
-  icmp_errors=$(awk '$1 == "Icmp:" { sum += $5 } $1 == "Icmp6InDestUnreachs" { sum += $2 } END { print sum }' /proc/net/snmp*)
+  icmp_errors=0
+  for file in /proc/net/snmp*; do
+    while read -r name first _ _ fourth _; do
+      case $name,$first in
+        Icmp:,[0-9]*) icmp_errors=$((icmp_errors + fourth)) && break ;;
+        Icmp6InDestUnreachs,*) icmp_errors=$((icmp_errors + first)) && break ;;
+      esac
+    done <"$file"
+  done
 }
 
 # A closed port answers with a reset, and a firewall's REJECT with an ICMP message. Both are "connection refused".
@@ -57,7 +65,7 @@ report_large_packets() {
   [ -r "/sys/class/net/$device/mtu" ] && read -r mtu <"/sys/class/net/$device/mtu" || return 0
   echo "mtu $mtu"
   # shellcheck disable=SC2016,SC2086 # bash expands them; $peers is a list
-  timeout 5 bash -c '
+  bash -c '
     is_answered() { read -r -t "$1"; [ $? -le 128 ]; }
     loses_large() {
       dd if=/dev/zero bs="$0" count=1 >&3 && echo >&4 && is_answered 0.1 <&4 && ! is_answered 1 <&3

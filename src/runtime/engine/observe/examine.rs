@@ -92,6 +92,8 @@ impl ProbeCache {
             && old.unit == now.unit
             && old.process == now.process
             && old.files == now.files
+            && old.generated_files == now.generated_files
+            && old.file_modes == now.file_modes
             && old.settings_lines == now.settings_lines
             && old.interrupted == now.interrupted
             && old.leftovers == now.leftovers

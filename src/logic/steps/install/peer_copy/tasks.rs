@@ -57,8 +57,8 @@ fn copy_package(from: &MemberName, deb: &Deb) -> Task {
     let probe = Script::builder()
         .subshell(INSTALLED_PROBE, ">/dev/null && exit 0")
         .include(probe_content(&path, &content.digest));
-    let change = write_atomically(&path, "root:root", "0644", &Facts::default(), |temp| {
-        decode_script(content, temp)
+    let change = write_atomically(&path, &Facts::default(), |temp| {
+        decode_script(content, temp).line(format!("chmod 0644 {temp}"))
     });
     Task::new(
         Step::Install,
@@ -109,8 +109,10 @@ pub fn copy_file(copy: &PeerCopy) -> Option<Task> {
         .line(format!(
             "[ ! -e {path} ] || {{ echo '{path} already exists, with other content'; exit 1; }}"
         ))
-        .include(write_atomically(path, owner, mode, &Facts::default(), |temp| {
+        .include(write_atomically(path, &Facts::default(), |temp| {
             decode_script(content, temp)
+                .line(format!("chown {owner} {temp}"))
+                .line(format!("chmod {mode} {temp}"))
         }));
     let title = format!("Copy {path} from {from}");
     let change = change.build().with_inline_file(content.clone());

@@ -5,11 +5,13 @@ use crate::{
     cluster::{Cluster, Digest, file::DATA_DIR},
     logic::{
         script::{
-            Script, ScriptBuilder, Step, Task, layout::LOCAL_UNIT_PATH, move_aside, task_name,
+            Script, ScriptBuilder, Step, Task,
+            layout::{DROP_IN, LOCAL_UNIT_PATH},
+            move_aside, task_name,
         },
         steps::{
             NodeContext,
-            files::{REMOVE_GENERATED, cat, probe_content, write_atomically},
+            files::{REMOVE_GENERATED, probe_content, write_atomically, write_text},
             install::{drop_in, layout::UNIT_HEADER},
         },
     },
@@ -69,19 +71,17 @@ WantedBy=multi-user.target
 /// Writes the unit, and removes the package's drop-in, which would also apply to it.
 pub(super) fn task(node: &NodeContext<'_>) -> Task {
     let content = content(node.cluster);
-    let probe = probe_content(LOCAL_UNIT_PATH, &Digest::of(content.as_bytes())).line(format!(
-        "[ ! -e {0} ] || {{ echo '{0} is for the package'; exit 1; }}",
-        drop_in::PATH
-    ));
+    let probe = probe_content(LOCAL_UNIT_PATH, &Digest::of(content.as_bytes()))
+        .line(format!("[ ! -e {0} ] || {{ echo '{0} is for the package'; exit 1; }}", DROP_IN));
 
     // Back up an existing unit, unless it is only a mask.
     let create = |temp: &str| {
-        cat(&content, temp).include(format!(
+        write_text(&content, temp, "0644").include(format!(
             "[ ! -e {LOCAL_UNIT_PATH} ] || [ {LOCAL_UNIT_PATH} -ef /dev/null ] || {}",
             move_aside::back_up(LOCAL_UNIT_PATH)
         ))
     };
-    let change = write_atomically(LOCAL_UNIT_PATH, "root:root", "0644", node.facts, create)
+    let change = write_atomically(LOCAL_UNIT_PATH, node.facts, create)
         .include(drop_in::remove_function(node.cluster, node.member))
         .line(r#"[ ! -e "$drop_in" ] || remove_drop_in"#)
         .line("systemctl daemon-reload");
