@@ -32,5 +32,5 @@ fn measure(lab: &Lab<'_>) -> Result<Vec<Row>> {
         ratios.push(restart / by_hand);
     }
     let ratio = median(ratios.into_iter());
-    Ok(vec![Row("300 MB: time of `restart`, as a multiple".to_owned(), ratio, 1.45, "")])
+    Ok(vec![Row("300 MB: time of `restart`, as a multiple".to_owned(), ratio, 1.2, "")])
 }

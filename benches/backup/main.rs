@@ -1,4 +1,4 @@
-//! Compares `quorate backup` with `etcdctl snapshot save` piped over `ssh`, and measures quorate's memory.
+//! Compares `quorate backup` with `etcdctl endpoint hashkv` and `snapshot save` over `ssh`, and measures quorate's memory.
 //!
 //! Run `cargo bench --bench backup` as root; it needs GNU time, and 15 times the database in disk space.
 //! At each of `SIZES_MB` (300; a list with commas), the two take turns for `ROUNDS` (7) rounds.
@@ -16,8 +16,10 @@ use self::{
     table::Row,
 };
 
-/// etcdctl cannot write to its standard output.
+/// The members' hashes have to agree, as for quorate. etcdctl cannot write to its standard output.
 const SAVE_BY_HAND: &str = "f=/var/tmp/copy.db; \
+    hashes=$(etcdctl --command-timeout 1h endpoint hashkv --cluster) && \
+    [ $(echo \"$hashes\" | cut -d , -f 2 | sort -u | wc -l) = 1 ] && \
     etcdctl --command-timeout 1h snapshot save $f >&2 && cat $f && rm $f";
 
 fn main() -> Result<()> {
@@ -47,7 +49,7 @@ fn measure(lab: &Lab<'_>) -> Result<Vec<Row>> {
             Row(
                 format!("{size_mb} MB: time of `backup`, as a multiple"),
                 median(times.iter().map(|(by_hand, backup)| backup / by_hand)),
-                1.5,
+                1.2,
                 "",
             ),
             Row(format!("{size_mb} MB: memory of `backup`"), backup_mb, 50.0, "MB"),

@@ -14,21 +14,23 @@ use std::{
 
 use super::{
     Result, figures,
-    lab::{Lab, bench_script, run_checked},
+    lab::{Lab, Past, bench_script, run_checked},
 };
 
 /// A method of setting up a cluster.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Method {
     Quorate,
+    /// The older build that `QUORATE_BASELINE` names.
+    Baseline,
     ByHand,
     Ansible,
 }
 
 impl Method {
-    pub(super) const ALL: [Self; 3] = [Self::ByHand, Self::Quorate, Self::Ansible];
     pub(super) const UP: &str = "up";
     pub(super) const AGAIN: &str = "up again";
+    pub(super) const BASELINE: &str = "baseline";
     pub(super) const BY_HAND: &str = "by hand";
     pub(super) const ANSIBLE: &str = "ansible";
 }
@@ -36,6 +38,7 @@ impl Method {
 /// A timed run.
 pub(super) struct Measurement {
     pub(super) name: &'static str,
+    pub(super) past: Past,
     pub(super) elapsed: Duration,
     pub(super) first_output: Duration,
     /// Step durations from the run log. Only quorate has them.
@@ -46,6 +49,7 @@ pub(super) struct Measurement {
 pub(super) struct Contest<'a> {
     lab: &'a Lab,
     quorate: PathBuf,
+    baseline: Option<PathBuf>,
     venv: PathBuf,
     /// The directory for the inventory, run logs and sockets.
     work_dir: PathBuf,
@@ -56,6 +60,7 @@ impl<'a> Contest<'a> {
         let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("bootstrap");
         let venv = place.join("venv");
         fs::create_dir_all(&place)?;
+        lab.install_python()?;
         if !venv.join("bin/ansible-playbook").exists() {
             run_checked(Command::new("python3").args(["-m", "venv"]).arg(&venv))?;
             let mut pip = Command::new(venv.join("bin/pip"));
@@ -74,40 +79,67 @@ impl<'a> Contest<'a> {
             ),
         )?;
         let quorate = env::var_os("QUORATE").map_or_else(isolation::program, PathBuf::from);
-        Ok(Self { lab, quorate, venv, work_dir: place })
+        let baseline = env::var_os("QUORATE_BASELINE").map(PathBuf::from);
+        Ok(Self { lab, quorate, baseline, venv, work_dir: place })
+    }
+
+    pub(super) fn has_baseline(&self) -> bool {
+        self.baseline.is_some()
     }
 
     /// Resets the machines, sets up a cluster, and verifies it.
-    pub(super) fn measure(&self, method: Method) -> Result<Vec<Measurement>> {
-        self.lab.reset()?;
+    pub(super) fn measure(&self, method: Method, past: Past) -> Result<Vec<Measurement>> {
+        self.reset(past)?;
         let measurements = match method {
             Method::Quorate => {
-                vec![self.up(Method::UP)?, self.up(Method::AGAIN)?]
+                let up = |name| self.up(&self.quorate, name, past);
+                vec![up(Method::UP)?, up(Method::AGAIN)?]
+            }
+            Method::Baseline => {
+                let program = self.baseline.as_ref().ok_or("there is no baseline")?;
+                vec![self.up(program, Method::BASELINE, past)?]
             }
             Method::ByHand => {
                 let mut script = bench_script("by_hand.sh");
                 script.arg(self.lab.dir());
                 script.args(self.lab.members.iter().map(|(name, ip)| format!("{name}={ip}")));
-                vec![timed(Method::BY_HAND, &mut script)?]
+                vec![timed(Method::BY_HAND, past, &mut script)?]
             }
-            Method::Ansible => vec![timed(Method::ANSIBLE, &mut self.ansible())?],
+            Method::Ansible => vec![timed(Method::ANSIBLE, past, &mut self.ansible())?],
         };
         self.check()?;
         Ok(measurements)
     }
 
+    /// Without its lock file, the folder knows no cluster either.
+    fn reset(&self, past: Past) -> Result<()> {
+        let lock = self.lab.dir().join("cluster.lock");
+        if lock.exists() {
+            fs::remove_file(lock)?;
+        }
+        self.lab.reset(past)
+    }
+
     fn quorate(&self, verb: &[&str]) -> Command {
-        let mut command = isolation::command(&self.quorate, self.work_dir.join("state"));
+        self.command(&self.quorate, verb)
+    }
+
+    fn command(&self, program: &Path, verb: &[&str]) -> Command {
+        let mut command = isolation::command(program, self.work_dir.join("state"));
         command.args(verb).arg(self.lab.cluster());
         command
     }
 
-    fn up(&self, name: &'static str) -> Result<Measurement> {
+    fn up(&self, program: &Path, name: &'static str, past: Past) -> Result<Measurement> {
         let logs = self.work_dir.join("state/runs");
         if logs.exists() {
             fs::remove_dir_all(&logs)?;
         }
-        let finish = timed(name, &mut self.quorate(&["up", "--yes", "--plain"]))?;
+        let finish = timed(name, past, &mut self.command(program, &["up", "--yes", "--plain"]))?;
+        if name == Method::BASELINE {
+            return Ok(finish);
+        }
+
         // The directory also contains the run's lock file.
         let is_log = |path: &PathBuf| path.extension().is_some_and(|kind| kind == "ndjson");
         let mut files = fs::read_dir(logs.join("practice"))?.flatten().map(|entry| entry.path());
@@ -141,7 +173,7 @@ impl<'a> Contest<'a> {
     /// Measures the peak memory of `up` in KiB, in a separate run. The kernel's high-water mark
     /// disappears with the process, so it is polled.
     pub(super) fn peak_memory(&self) -> Result<(u64, Duration)> {
-        self.lab.reset()?;
+        self.reset(Past::New)?;
         let started_at = Instant::now();
         let mut up = self.quorate(&["up", "--yes", "--plain"]);
         let mut child = up.stdin(Stdio::null()).stdout(Stdio::null()).spawn()?;
@@ -165,7 +197,7 @@ impl<'a> Contest<'a> {
 }
 
 /// Times a command, which must succeed.
-fn timed(name: &'static str, command: &mut Command) -> Result<Measurement> {
+fn timed(name: &'static str, past: Past, command: &mut Command) -> Result<Measurement> {
     let started_at = Instant::now();
     command.stdin(Stdio::null()).stdout(Stdio::piped());
     let mut child = command.spawn()?;
@@ -181,7 +213,7 @@ fn timed(name: &'static str, command: &mut Command) -> Result<Measurement> {
         let output = String::from_utf8_lossy(&output);
         return Err(format!("{command:?} ended with {status}: {output}").into());
     }
-    Ok(Measurement { name, elapsed: took, first_output, steps: Vec::new() })
+    Ok(Measurement { name, past, elapsed: took, first_output, steps: Vec::new() })
 }
 
 fn nanos() -> u128 {

@@ -1,4 +1,4 @@
-//! Medians, and step durations from a run log.
+//! Typical times, and step durations from a run log.
 
 use std::{collections::BTreeMap, fs, path::Path, time::Duration};
 
@@ -9,11 +9,14 @@ use quorate::logic::{
 
 use super::Result;
 
-/// Returns zero if `times` is empty.
-pub(super) fn median(times: impl Iterator<Item = Duration>) -> Duration {
+/// The mean of the middle half, or zero without any times. etcd's elections make the times fall into
+/// groups, between which a median would jump.
+pub(super) fn typical(times: impl Iterator<Item = Duration>) -> Duration {
     let mut times: Vec<_> = times.collect();
     times.sort_unstable();
-    times.get(times.len() / 2).copied().unwrap_or_default()
+    let middle = &times[times.len() / 4..times.len() - times.len() / 4];
+    let count = u32::try_from(middle.len()).unwrap_or(u32::MAX);
+    middle.iter().sum::<Duration>().checked_div(count).unwrap_or_default()
 }
 
 pub(super) fn seconds(time: Duration) -> String {

@@ -14,6 +14,14 @@ use super::Result;
 
 const RELEASE: Release = Release::Bookworm;
 
+/// Whether a machine shows that its etcd has run before.
+#[derive(Clone, Copy, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "lowercase")]
+pub(super) enum Past {
+    New,
+    Used,
+}
+
 pub(super) struct Lab {
     options: Options,
     /// The name and address of each machine.
@@ -39,11 +47,14 @@ impl Lab {
         let up = practice::up(&lab.options, &mut |_| ())?;
         let members = up.machines.iter();
         lab.members = members.map(|(n, a)| (n.to_string(), a.to_string())).collect();
-        lab.reset()?;
-        let mut python = bench_script("python.sh");
-        python.arg(lab.dir()).arg(RELEASE.to_string()).args(lab.addresses());
-        run_checked(&mut python)?;
+        lab.reset(Past::New)?;
         Ok(lab)
+    }
+
+    /// Ansible needs it on every machine.
+    pub(super) fn install_python(&self) -> Result<()> {
+        let mut python = bench_script("python.sh");
+        run_checked(python.arg(self.dir()).arg(RELEASE.to_string()).args(self.addresses()))
     }
 
     pub(super) fn dir(&self) -> &Path {
@@ -64,8 +75,9 @@ impl Lab {
     }
 
     /// Resets the machines to "packages installed, nothing configured".
-    pub(super) fn reset(&self) -> Result<()> {
-        run_checked(bench_script("as_new.sh").arg(self.dir()).args(self.addresses()))
+    pub(super) fn reset(&self, past: Past) -> Result<()> {
+        let mut script = bench_script("as_new.sh");
+        run_checked(script.arg(self.dir()).arg(past.to_string()).args(self.addresses()))
     }
 }
 
