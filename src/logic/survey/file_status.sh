@@ -8,14 +8,15 @@ read_statuses() {
     shift
     if [ -e "$path" ] || [ -L "$path" ]; then set -- "$@" "$path"; fi
   done
-  statuses=$newline$(stat -c '%n: %a %U %d %i %s' "$@" 2>/dev/null)
+  statuses=$newline$(stat -c '%n: %a %d %i %s %U' "$@" 2>/dev/null)
 }
 
-# load_status PATH: sets $mode, $owner, $device, $inode and $size, or empties them and fails.
+# load_status PATH: sets $mode, $device, $inode, $size and $owner, or empties them and fails.
 load_status() {
   case $statuses in *"$newline$1: "*) status=${statuses#*"$newline$1: "} ;; *) status= ;; esac
   # shellcheck disable=SC2086 # a list of words
   set -- ${status%%"$newline"*}
-  mode=${1-} owner=${2-} device=${3-} inode=${4-} size=${5-}
+  # The owner comes last, because a name from a directory service can have spaces.
+  mode=${1-} device=${2-} inode=${3-} size=${4-} owner=${5-}
   [ -n "$status" ]
 }

@@ -93,7 +93,7 @@ find_loop() {
 # is_usual_unit FILE: whether it is the package's unit or quorate's, whose settings the survey reads itself.
 is_usual_unit() {
   has_usual_settings='' has_usual_command=''
-  while read -r line; do
+  while read -r line || [ -n "$line" ]; do
     case $line in
       EnvironmentFile=/etc/default/etcd | EnvironmentFile=-/etc/default/etcd) has_usual_settings=yes ;;
       EnvironmentFile=/etc/default/%p | EnvironmentFile=-/etc/default/%p) has_usual_settings=yes ;;
