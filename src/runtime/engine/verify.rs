@@ -66,8 +66,7 @@ pub struct Verifier {
     vault: Arc<Vault>,
     /// When the run began, in Unix seconds.
     started_unix: i64,
-    /// Only a check looks for a slow machine or network.
-    is_check: bool,
+    intent: Intent,
 }
 
 enum QueryOutcome {
@@ -111,7 +110,7 @@ impl Verifier {
             identity,
             vault,
             started_unix: config.started_unix,
-            is_check: config.intent == Intent::Check,
+            intent: config.intent,
         })
     }
 
@@ -170,18 +169,19 @@ impl Verifier {
         emit: &mut EventSink<'_>,
     ) -> Result<(), HostError> {
         let has_answered = !matches!(outcome, QueryOutcome::NoResponse);
+        let is_check = self.intent == Intent::Check;
         let unit = uptime_script(node.active_pid);
         let strain = strain::script(node.active_pid);
         let mut scripts = Vec::new();
         if has_answered {
             scripts.push(unit.text.as_str());
         }
-        if self.is_check {
+        if is_check {
             scripts.push(strain.text.as_str());
         }
         let mut outputs = run_all(node.host.as_mut(), &scripts)?;
 
-        if self.is_check {
+        if is_check {
             measurement.strain =
                 outputs.pop().and_then(|output| NodeOverload::parse(&output.stdout));
         }
@@ -265,7 +265,7 @@ impl Verifier {
                         && node.firewall_changed_at.is_some_and(|at| at.elapsed() < RESUME_TIMEOUT);
                     if (self.has_settled(&reply.answer) || is_overdue) && !may_resume {
                         // A check shares its connection with `status`, which a hanging tunnel would hold up.
-                        if !self.is_check && node.firewall_changed_at.is_none() {
+                        if self.intent == Intent::Up && node.firewall_changed_at.is_none() {
                             self.expect_connected_peers(host, &reply);
                         }
                         return Ok(self.report_member(reply, measurement, emit));

@@ -210,7 +210,11 @@ pub(crate) fn a_broken_network_is_found_and_reported_once(lab: &Lab) {
 
     let peers = Firewall::new(lab, "icc-etcd-1", &["tcp dport 2380 ct state new drop"]);
     let blocked = members();
+    // The members are still connected, so `up` expects an answer, and its first tunnel hangs.
+    let up = lab.quorate(&["up", &lab.file(), "--plain"]);
     drop(peers);
+    up.assert_exit(1)
+        .assert_prints("No other member can reach icc-etcd-1: no answer on port 2380.");
     blocked
         .assert_exit(1)
         .assert_prints("No other member can reach icc-etcd-1: no answer on port 2380.");
