@@ -17,13 +17,12 @@ use crate::{
     logic::record::{Event, Record},
 };
 
-/// Beyond this size, output and progress events are dropped. A long run takes less than 10 MB.
-const SOFT_LIMIT_BYTES: u64 = 64 << 20;
-/// Beyond this size, only the run's verdict and end are written.
-const HARD_LIMIT_BYTES: u64 = SOFT_LIMIT_BYTES + (16 << 20);
-/// Logged once, on reaching the soft limit.
+/// Beyond this size, output is left out. A long run takes less than 10 MB, and a recorded shell with
+/// constant output about 25 MB an hour.
+const OUTPUT_LIMIT_BYTES: u64 = 80_000_000;
+/// Logged once, on reaching the limit.
 const TRUNCATION_NOTICE: &str =
-    "This log has reached 64 MB: from here on it leaves out what nodes say.";
+    "This log has reached 80 MB: from here on, it leaves out the output of nodes and shells.";
 
 /// A run log that is being written.
 pub struct RunLog {
@@ -95,14 +94,12 @@ impl RunLog {
     /// # Errors
     /// If writing to the file fails.
     pub fn write(&mut self, event: &Record) -> io::Result<()> {
-        if (self.bytes >= SOFT_LIMIT_BYTES && !is_essential(&event.event))
-            || (self.bytes >= HARD_LIMIT_BYTES && !is_final(event))
-        {
+        let was_full = self.bytes >= OUTPUT_LIMIT_BYTES;
+        if was_full && is_output(&event.event) {
             return Ok(());
         }
 
         let event = self.restamp(event.clone());
-        let was_full = self.bytes >= SOFT_LIMIT_BYTES;
         self.append(&event)?;
         for event in std::mem::take(&mut self.preface) {
             self.append(&Record::new(self.last_ms, event).without_url_logins())?;
@@ -110,7 +107,7 @@ impl RunLog {
             self.offset_ms += 1;
         }
 
-        if !was_full && self.bytes >= SOFT_LIMIT_BYTES {
+        if !was_full && self.bytes >= OUTPUT_LIMIT_BYTES {
             let mark = Record::new(event.ms, Event::Marked { text: TRUNCATION_NOTICE.to_owned() });
             self.append(&mark)?;
         }
@@ -142,26 +139,25 @@ impl RunLog {
     }
 }
 
-/// Whether `event` is still logged beyond the soft limit.
-fn is_essential(event: &Event) -> bool {
-    !matches!(event, Event::Output { .. } | Event::Progress { .. } | Event::Watched { .. })
-}
-
-fn is_final(event: &Record) -> bool {
-    matches!(event.event, Event::Judged { .. } | Event::RunEnded { .. })
+/// Whether `event` only repeats what a node or a shell has printed. No report depends on that.
+fn is_output(event: &Event) -> bool {
+    match event {
+        Event::Output { .. } | Event::Progress { .. } => true,
+        // A screen without rows ends the recording, and lets a replay leave the shell.
+        Event::ShellScreen(screen) => !screen.rows.is_empty(),
+        _ => false,
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use itertools::Itertools;
+
     use super::*;
     use crate::{
         logic::{
-            record::{
-                Event, RunOutcome,
-                wizard::{EtcdAnswers, WizardAnswers, WizardPage},
-            },
+            record::wizard::{EtcdAnswers, WizardAnswers, WizardPage},
             run_view::RunView,
-            script::{Step, TaskId},
         },
         runtime::history::run_log_reader::RunLogReader,
     };
@@ -195,31 +191,28 @@ mod tests {
     }
 
     #[test]
-    fn a_full_log_notes_the_truncation_and_keeps_the_final_event() {
-        let dir = tempfile::tempdir().unwrap();
-        let path = dir.path().join("run.ndjson");
-        let mut log = RunLog::new(File::create(&path).unwrap(), path.clone());
-        let node = "n1".parse().unwrap();
-        let task = TaskId::new(Step::Install, "packages");
-        let lines = vec!["x".repeat(1 << 20)];
-        let flood = Event::Output { node, task, lines, left_out: 0 };
-        for ms in 0..200 {
-            log.write(&Record::new(ms, flood.clone())).unwrap();
-        }
-        log.write(&Record::new(200, Event::Ready)).unwrap();
-        let end = Event::RunEnded {
-            ended: RunOutcome::Succeeded,
-            continue_with: None,
-            has_proved_data_equal: false,
+    fn a_full_log_leaves_out_only_output_and_shell_screens() {
+        let lab = include_str!("../../../assets/demo/run.ndjson");
+        let lab: Vec<Record> =
+            lab.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+        let kinds_logged_after = |bytes| {
+            let file = tempfile::NamedTempFile::new().unwrap();
+            let mut log = RunLog { bytes, ..RunLog::new(file.reopen().unwrap(), PathBuf::new()) };
+            lab.iter().for_each(|record| log.write(record).unwrap());
+            let text = fs::read_to_string(&file).unwrap();
+            assert_eq!(text.matches(TRUNCATION_NOTICE).count(), usize::from(bytes > 0));
+            let lines = text.lines().filter(|line| !line.contains(TRUNCATION_NOTICE));
+            lines.map(|line| line.split('"').nth(7).unwrap().to_owned()).counts()
         };
-        log.write(&Record::new(201, end.clone())).unwrap();
-        assert!(fs::metadata(&path).unwrap().len() < SOFT_LIMIT_BYTES + (2 << 20));
-        let text = fs::read_to_string(&path).unwrap();
-        let last: Vec<Record> =
-            text.lines().rev().take(3).map(|line| serde_json::from_str(line).unwrap()).collect();
-        let mark = Event::Marked { text: TRUNCATION_NOTICE.to_owned() };
-        let last: Vec<_> = last.into_iter().map(|record| record.event).collect();
-        assert_eq!(last, [end, Event::Ready, mark]);
+
+        let mut expected = kinds_logged_after(0);
+        assert_eq!(expected.values().sum::<usize>(), lab.len());
+        for kind in ["output", "progress"] {
+            expected.remove(kind).unwrap();
+        }
+        // Only the end of the recording is left.
+        assert!(expected.insert("shell_screen".to_owned(), 1) > Some(1));
+        assert_eq!(kinds_logged_after(OUTPUT_LIMIT_BYTES - 1), expected);
     }
 
     #[test]
