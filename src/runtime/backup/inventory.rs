@@ -8,7 +8,7 @@ use std::{
 
 use super::{
     error::BackupError,
-    metadata::{Metadata, changed_ns},
+    metadata::{Metadata, changed_ns, is_settled},
     nodes::Nodes,
     snapshot_file,
 };
@@ -142,22 +142,31 @@ impl LocalBackup {
         }
     }
 
-    /// Reads the whole file only if it has changed since it was verified.
+    /// Reads the whole file only if it has changed since the last verdict.
     fn is_damaged(&self) -> bool {
-        if self.stat.len() != self.metadata.bytes {
+        let Self { path, metadata, stat } = self;
+        let ctime_ns = changed_ns(stat);
+        if stat.len() != metadata.bytes || metadata.damaged_ctime_ns == Some(ctime_ns) {
             return true;
         }
-        if self.metadata.verified_ctime_ns == Some(changed_ns(&self.stat)) {
+        if metadata.verified_ctime_ns == Some(ctime_ns) {
             return false;
         }
-        !snapshot_file::open(&self.path)
-            .is_ok_and(|found| found.file.digest == self.metadata.sha256)
+
+        let can_remember = is_settled(stat);
+        // A read error can pass, so it is no verdict to remember.
+        let Ok(digest) = snapshot_file::digest(path) else { return true };
+        let is_damaged = digest.as_ref() != Some(&metadata.sha256);
+        if can_remember && let Err(error) = Metadata::store_verdict(path, ctime_ns, is_damaged) {
+            tracing::debug!(%error, "failed to store the verdict on a backup");
+        }
+        is_damaged
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::FileExt;
+    use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
 
     use super::*;
     use crate::runtime::backup::store::PartialFile;
@@ -192,5 +201,61 @@ mod tests {
         assert_eq!(last_good(), (None, 1));
         fs::copy(SAMPLE, &new).unwrap();
         assert_eq!(last_good(), (Some(2), 0));
+    }
+
+    /// A copy of the sample, whose metadata is from another file and from a newer version.
+    fn copy_sample(dir: &Path) -> PathBuf {
+        let path = dir.join("copy.db");
+        fs::write(&path, fs::read(SAMPLE).unwrap()).unwrap();
+        let json = fs::read_to_string(Path::new(SAMPLE).with_extension("json")).unwrap();
+        fs::write(path.with_extension("json"), json.replacen('{', r#"{"newer": 1,"#, 1)).unwrap();
+        path
+    }
+
+    /// Whether the backup is damaged, and whether that took a pass over the file.
+    fn verdict(path: &Path) -> (bool, bool) {
+        while !is_settled(&fs::metadata(path).unwrap()) {
+            std::thread::yield_now();
+        }
+        let file = LocalBackup::read(path.to_owned()).unwrap();
+        // Each pass replaces the metadata.
+        let json = || fs::metadata(path.with_extension("json")).unwrap().ino();
+        let before = json();
+        (file.is_damaged(), json() != before)
+    }
+
+    #[test]
+    fn each_change_of_a_file_costs_one_pass() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = copy_sample(dir.path());
+        let twice = || [verdict(&path), verdict(&path)];
+        assert_eq!(twice(), [(false, true), (false, false)], "a copy");
+
+        fs::set_permissions(&path, fs::Permissions::from_mode(0o640)).unwrap();
+        assert_eq!(twice(), [(false, true), (false, false)], "chmod");
+
+        let file = fs::OpenOptions::new().write(true).open(&path).unwrap();
+        let modified = file.metadata().unwrap().modified().unwrap();
+        file.write_all_at(b"damage", 10_000).unwrap();
+        file.set_modified(modified).unwrap();
+        assert_eq!(twice(), [(true, true), (true, false)], "damage");
+
+        fs::copy(SAMPLE, &path).unwrap();
+        assert_eq!(twice(), [(false, true), (false, false)], "a repair");
+    }
+
+    #[test]
+    fn a_verdict_keeps_the_rest_of_the_metadata() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = copy_sample(dir.path());
+        let json = path.with_extension("json");
+        fs::set_permissions(&json, fs::Permissions::from_mode(0o440)).unwrap();
+        let before = Metadata::read(&path).unwrap();
+
+        verdict(&path);
+        let verified_ctime_ns = Some(changed_ns(&fs::metadata(&path).unwrap()));
+        assert_eq!(Metadata::read(&path), Some(Metadata { verified_ctime_ns, ..before }));
+        assert!(fs::read_to_string(&json).unwrap().contains(r#""newer": 1"#));
+        assert_eq!(fs::metadata(&json).unwrap().mode() & 0o777, 0o440);
     }
 }

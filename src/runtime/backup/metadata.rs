@@ -1,11 +1,19 @@
 //! The JSON file beside a backup. A stored format: add fields, but never rename them.
 
-use std::{fs, os::unix::fs::MetadataExt, path::Path};
+use std::{
+    fs, io,
+    os::unix::fs::{MetadataExt, lchown},
+    path::Path,
+};
 
 use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
 
 use crate::{
-    base::input_file::{self, FileKind},
+    base::{
+        atomic_file,
+        input_file::{self, FileKind},
+    },
     cluster::{ClusterId, ClusterName, Digest, EtcdVersion, MemberName},
     logic::steps::backup::{compare::Agreement, snapshot::SnapshotContent},
 };
@@ -33,6 +41,9 @@ pub struct Metadata {
     pub lacks_v2_keys: bool,
     /// The file's change time when it was verified. While that stays the same, so does the content.
     pub verified_ctime_ns: Option<i64>,
+    /// The file's change time when it did not match `sha256`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub damaged_ctime_ns: Option<i64>,
     #[serde(flatten)]
     pub content: SnapshotContent,
 }
@@ -43,9 +54,35 @@ impl Metadata {
             input_file::read_text(&snapshot.with_extension("json"), FileKind::METADATA).ok()?;
         serde_json::from_str(&text).ok()
     }
+
+    /// Stores the verdict on the snapshot as it was at `ctime_ns`. The file keeps its mode, its
+    /// owner, and the fields of newer versions.
+    pub(super) fn store_verdict(
+        snapshot: &Path,
+        ctime_ns: i64,
+        is_damaged: bool,
+    ) -> io::Result<()> {
+        let path = snapshot.with_extension("json");
+        let stat = fs::metadata(&path)?;
+        let mut fields: Map<String, Value> =
+            serde_json::from_str(&input_file::read_text(&path, FileKind::METADATA)?)?;
+        fields.insert("verified_ctime_ns".to_owned(), (!is_damaged).then_some(ctime_ns).into());
+        fields.insert("damaged_ctime_ns".to_owned(), is_damaged.then_some(ctime_ns).into());
+
+        atomic_file::rewrite(&path, format!("{:#}\n", Value::from(fields)).as_bytes())?;
+        // After a list with sudo, the user still has to read the file.
+        lchown(&path, Some(stat.uid()), Some(stat.gid()))
+    }
 }
 
 /// A file's change time, which unlike its modification time cannot be set.
 pub(super) fn changed_ns(stat: &fs::Metadata) -> i64 {
     stat.ctime().saturating_mul(1_000_000_000).saturating_add(stat.ctime_nsec())
+}
+
+/// Whether any further change would give the file another change time. That time advances in
+/// ticks: at most 10 ms on Linux, and up to two seconds on a file system without fractions.
+pub(super) fn is_settled(stat: &fs::Metadata) -> bool {
+    let tick_ns = if stat.ctime_nsec() == 0 { 2_000_000_000 } else { 10_000_000 };
+    jiff::Timestamp::now().as_nanosecond() - i128::from(changed_ns(stat)) > tick_ns
 }

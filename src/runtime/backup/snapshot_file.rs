@@ -56,9 +56,7 @@ pub fn open(path: &Path) -> Result<Snapshot, BackupError> {
 
     let file = input_file::open(path, FileKind::SNAPSHOT).map_err(BackupError::io(path))?;
     let database = database(&file, stat.len()).map_err(invalid)?;
-    let mut verifier = Verifier::default();
-    io::copy(&mut BufReader::with_capacity(1 << 18, &file), &mut verifier)
-        .map_err(BackupError::io(path))?;
+    let verifier = hash(&file).map_err(BackupError::io(path))?;
     let (digest, content) = inspect(&file, stat.len(), verifier).map_err(invalid)?;
 
     let metadata = Metadata::read(path).filter(|metadata| metadata.sha256 == digest);
@@ -74,6 +72,20 @@ pub fn open(path: &Path) -> Result<Snapshot, BackupError> {
         cluster: metadata.as_ref().and_then(|metadata| metadata.cluster_id),
         taken_unix: metadata.map(|metadata| metadata.taken_unix),
     })
+}
+
+/// The digest that [`open`] would find; `None` if the file does not match its own checksum.
+pub(super) fn digest(path: &Path) -> io::Result<Option<Digest>> {
+    let file = input_file::open(path, FileKind::SNAPSHOT)?;
+    let verifier = hash(&file)?;
+    let is_copy = is_database_copy(file.metadata()?.len());
+    Ok(if is_copy { Some(verifier.finish_without_checksum()) } else { verifier.finish() })
+}
+
+fn hash(file: &File) -> io::Result<Verifier> {
+    let mut verifier = Verifier::default();
+    io::copy(&mut BufReader::with_capacity(1 << 18, file), &mut verifier)?;
+    Ok(verifier)
 }
 
 /// Judges a file whose bytes have passed through `verifier`. The error follows the file's name.

@@ -376,6 +376,7 @@ fn keep(
             sha256,
             lacks_v2_keys: matches!(source, Source::Member { facts, etcd, .. } if V2Api::of(facts, etcd).is_on()),
             verified_ctime_ns: None,
+            damaged_ctime_ns: None,
             content,
         })
     })?;
