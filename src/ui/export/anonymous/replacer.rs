@@ -1,6 +1,9 @@
 //! Replaces names, addresses and domains in text, consistently across calls.
 
-use std::{collections::BTreeMap, net::IpAddr};
+use std::{
+    collections::{BTreeMap, HashMap},
+    net::IpAddr,
+};
 
 /// Suffixes that make `name.suffix` a file name instead of a host name.
 const FILE_EXTENSIONS: [&str; 14] = [
@@ -17,6 +20,8 @@ pub(super) struct Replacer {
     addresses: BTreeMap<IpAddr, String>,
     hosts: BTreeMap<String, String>,
     users: BTreeMap<String, String>,
+    /// The result for each line so far. Nodes share their scripts, and a shell's screens their rows.
+    lines: HashMap<String, String>,
 }
 
 /// Replaces the body of a certificate.
@@ -69,6 +74,7 @@ impl Replacer {
         let domain = domain.trim_matches('.').to_lowercase();
         if !domain.is_empty() && !self.domains.contains(&domain) {
             self.domains.push(domain);
+            self.lines.clear();
             // Longest first, because one domain can be a suffix of another.
             self.domains.sort_by_key(|d| std::cmp::Reverse(d.len()));
         }
@@ -100,8 +106,12 @@ impl Replacer {
                 if !new.ends_with(REDACTED) {
                     new.push_str(REDACTED);
                 }
+            } else if let Some(replaced) = self.lines.get(line) {
+                new.push_str(replaced);
             } else {
-                new.push_str(&self.replace_line(line));
+                let replaced = self.replace_line(line);
+                new.push_str(&replaced);
+                self.lines.insert(line.to_owned(), replaced);
             }
             in_pem_block |= trimmed.starts_with("-----BEGIN ");
         }
@@ -284,5 +294,13 @@ mod tests {
         ] {
             assert_eq!(replacer.replace(old), new);
         }
+    }
+
+    #[test]
+    fn a_repeated_line_loses_a_domain_that_was_learned_meanwhile() {
+        let mut replacer = Replacer::default();
+        assert_eq!(replacer.replace("gate.lab.test"), "gate.lab.test");
+        replacer.add_host("n1.lab.test", "node-1");
+        assert_eq!(replacer.replace("gate.lab.test"), "host-1.example.net");
     }
 }
