@@ -146,9 +146,11 @@ pub enum NewMemberError {
 pub(crate) fn unlisted_members(cx: &Context) -> Vec<KnownMember> {
     let (mut members, _) = member_table::latest(cx);
     members.retain(|member| {
-        let mut nodes = cx.run.nodes.iter().map(|node| &node.plan);
-        // Until the survey, an imported node has neither the ID nor the name of its entry.
-        !nodes.any(|node| node.id == member.id || member.may_be_called(&node.name))
+        let nodes = || cx.run.nodes.iter().map(|node| &node.plan);
+        // Until the survey, an imported node has neither the ID nor the name of its entry. The IDs
+        // come first, because each frame asks, and deriving the possible names is slow.
+        !nodes().any(|node| node.id == member.id)
+            && !nodes().any(|node| member.may_be_called(&node.name))
     });
     members
 }

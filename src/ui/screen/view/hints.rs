@@ -51,8 +51,10 @@ pub(crate) fn draw(
     let rows = status.into_iter().map(|row| Span::styled(row, style));
     RowWriter::new(parts.status_line.inner(Margin::new(1, 0)), buf).lines(rows);
 
-    let width = usize::from(parts.status_line.width);
-    draw_key_hints(model, theme, width, &mut RowWriter::new(parts.hints, buf));
+    if theme.has_keys {
+        let width = usize::from(parts.status_line.width);
+        draw_key_hints(model, theme, width, &mut RowWriter::new(parts.hints, buf));
+    }
 }
 
 fn draw_key_hints(model: &Model, theme: &Theme, width: usize, writer: &mut RowWriter<'_>) {

@@ -47,7 +47,9 @@ pub fn follow_replay(model: &mut Model) {
 
     model.sync();
     model.pages.cluster.dashboard.focus.reset();
-    model.pages.cluster.dashboard.select_default(&model.cx, &model.live);
+    if model.page == PageId::Cluster {
+        model.pages.cluster.dashboard.select_default(&model.cx, &model.live);
+    }
     if !model.is_node_picked {
         select_recorded_node(model, view.as_ref());
     }

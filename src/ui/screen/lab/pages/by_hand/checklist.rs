@@ -64,16 +64,18 @@ pub(super) fn lines(
     let below =
         if current.is_none() { instruction(page, cx, lab, theme, width) } else { Vec::new() };
 
-    let mut kept = tasks.clone();
+    let mut kept: Vec<_> = tasks.iter().map(|task| (task, rows(task))).collect();
     let done = tasks.iter().filter(|task| task.has_passed);
     let last_open = tasks.iter().rev().filter(|task| !task.has_passed && !is_current(task));
     for dropped in done.chain(last_open) {
-        if kept.len() == 1 || kept.iter().copied().flat_map(&rows).count() + below.len() <= height {
+        if kept.len() == 1
+            || kept.iter().map(|(_, rows)| rows.len()).sum::<usize>() + below.len() <= height
+        {
             break;
         }
-        kept.retain(|task| task.plan.id != dropped.plan.id);
+        kept.retain(|(task, _)| task.plan.id != dropped.plan.id);
     }
-    kept.into_iter().flat_map(rows).chain(below).collect()
+    kept.into_iter().flat_map(|(_, rows)| rows).chain(below).collect()
 }
 
 /// The task that the user works on: the first mistake, or else the first open one.

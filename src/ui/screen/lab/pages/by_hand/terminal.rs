@@ -1,7 +1,7 @@
 //! The screen of a terminal emulator, in the colors that its programs have chosen.
 
-use ratatui::{buffer::Buffer, layout::Rect, widgets::Widget};
-use tui_term::widget::{Cursor, PseudoTerminal};
+use ratatui::widgets::Widget;
+use tui_term::widget::{self, Cursor, PseudoTerminal};
 use vt100::{Cell, Color, Screen};
 
 use crate::ui::screen::kit::{RowWriter, Theme};
@@ -10,17 +10,33 @@ use crate::ui::screen::kit::{RowWriter, Theme};
 pub(crate) fn draw(screen: &Screen, has_cursor: bool, theme: &Theme, writer: &mut RowWriter<'_>) {
     let cursor = Cursor::default().style(theme.plain).visibility(has_cursor);
     let (area, buf) = writer.take(writer.rows_left());
-    let mut whole = Buffer::empty(Rect { y: 0, height: screen.size().0, ..area });
-    PseudoTerminal::new(screen).cursor(cursor).render(whole.area, &mut whole);
-
-    let cropped = (screen.cursor_position().0 + 1).saturating_sub(area.height);
-    for position in area.positions() {
-        let source = whole.cell((position.x, position.y - area.y + cropped));
-        if let (Some(cell), Some(source)) = (buf.cell_mut(position), source) {
-            cell.clone_from(source);
-        }
-    }
+    let top = (screen.cursor_position().0 + 1).saturating_sub(area.height);
+    let visible = Cropped { screen, top };
+    PseudoTerminal::new(&visible).cursor(cursor).render(area.intersection(buf.area), buf);
     buf.set_style(area, theme.over_output());
+}
+
+/// A screen without its rows above `top`.
+struct Cropped<'a> {
+    screen: &'a Screen,
+    top: u16,
+}
+
+impl widget::Screen for Cropped<'_> {
+    type C = Cell;
+
+    fn cell(&self, row: u16, column: u16) -> Option<&Cell> {
+        self.screen.cell(self.top + row, column)
+    }
+
+    fn hide_cursor(&self) -> bool {
+        self.screen.hide_cursor()
+    }
+
+    fn cursor_position(&self) -> (u16, u16) {
+        let (row, column) = widget::Screen::cursor_position(self.screen);
+        (row.saturating_sub(self.top), column)
+    }
 }
 
 /// The SGR sequence that selects the cell's colors and attributes.
