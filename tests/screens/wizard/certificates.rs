@@ -162,6 +162,7 @@ fn text_on_the_list_is_the_folder() {
             matches!(&pasted[..], [Effect::Job(Job::Wizard(WizardJob::ReadFolder(read)))] if read.folder == folder)
         );
     }
+    assert!(update(&mut page(), Msg::Paste("a/".repeat(30_000))).is_empty());
 }
 
 #[test]

@@ -107,6 +107,16 @@ fn a_second_line_of_addresses_adds_to_the_first() {
 }
 
 #[test]
+fn a_paste_below_the_field_adds_to_it_unless_it_is_very_long() {
+    let mut model = question();
+    type_text(&mut model, "10.0.5.7\n");
+    update(&mut model, Msg::Paste("a ".repeat(30_000)));
+    assert_shows(&model, "a field takes 4096");
+    update(&mut model, Msg::Paste("10.0.5.9".to_owned()));
+    assert_eq!(model.answers.clients.addresses.text(), "10.0.5.7, 10.0.5.9");
+}
+
+#[test]
 fn a_mistake_is_shown_whole_on_its_own_page_and_nothing_is_saved() {
     snapshot("clients-mistyped", mistyped());
     let mut model = mistyped();

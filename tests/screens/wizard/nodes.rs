@@ -379,6 +379,20 @@ fn the_page_shows_choices_limits_and_refusals() {
 }
 
 #[test]
+fn a_field_refuses_a_very_long_paste() {
+    for text in ["[".repeat(60_000), "a ".repeat(30_000), "[".repeat(4097)] {
+        let mut model = pasted(&text);
+        assert_shows(&model, &format!("has {} characters, and a field takes 4096.", text.len()));
+        press(&mut model, "n1\n");
+        assert_eq!(lines(&model), "n1");
+    }
+
+    let longest = pasted(&"[".repeat(4096));
+    assert_shows(&longest, "[[[[");
+    assert_eq!(longest.notice, None);
+}
+
+#[test]
 fn the_user_chooses_between_several_lists() {
     let text = "public_ips = [203.0.113.1, 203.0.113.2]\nprivate_ips = [192.0.2.1, 192.0.2.2]";
     for (keys, expected) in

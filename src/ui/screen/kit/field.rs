@@ -36,6 +36,13 @@ enum Content {
 }
 
 impl Field {
+    /// As long as the longest path. Each character is an edit, whose cost grows with the text.
+    pub(crate) const MAX_PASTE_CHARS: usize = 4096;
+
+    pub(crate) fn takes_paste(text: &str) -> bool {
+        text.chars().count() <= Self::MAX_PASTE_CHARS
+    }
+
     /// A field with the user's own text. Typing adds to it.
     pub fn new(text: &str) -> Self {
         Self { input: Input::new(text.to_owned()), ..Self::default() }

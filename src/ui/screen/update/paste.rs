@@ -7,7 +7,7 @@ use crate::{
     logic::machine_list,
     ui::screen::{
         Model, PageId,
-        kit::word::Word,
+        kit::{Field, word::Word},
         model::{Effect, dialogs::Dialog, pages::page, widen},
         wizard::WizardDialog,
     },
@@ -31,6 +31,15 @@ pub(super) fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
     }
     if size.is_err() || !model.typing() {
         model.notice = size.err().or_else(|| Some("Nothing here takes pasted text.".to_owned()));
+        return Vec::new();
+    }
+
+    if !Field::takes_paste(text) {
+        model.notice = Some(format!(
+            "Nothing pasted: the text has {} characters, and a field takes {}.",
+            text.chars().count(),
+            Field::MAX_PASTE_CHARS
+        ));
         return Vec::new();
     }
 

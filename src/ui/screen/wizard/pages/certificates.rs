@@ -272,7 +272,7 @@ impl Page<Answers> for Certificates {
         // Any other word can be a password, which must reach neither the screen nor the draft.
         let is_folder =
             ["/", ":~", "cert", "keys", "pki", "ssl", "tls"].iter().any(|part| text.contains(part));
-        (!has_field && is_folder).then(|| {
+        (!has_field && is_folder && Field::takes_paste(text)).then(|| {
             self.follow_view(cx, answers, |cx, answers| actions::take_as_folder(cx, answers, text))
         })
     }

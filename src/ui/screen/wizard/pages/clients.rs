@@ -159,7 +159,7 @@ impl Page<Answers> for Clients {
         answers: &mut Answers,
         text: &str,
     ) -> Option<Vec<Effect>> {
-        if self.focused(cx, answers) == Some(Item::Addresses) {
+        if self.focused(cx, answers) == Some(Item::Addresses) || !Field::takes_paste(text) {
             return None;
         }
         let field = &mut answers.clients.addresses;
