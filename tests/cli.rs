@@ -14,7 +14,11 @@ mod json;
 mod kills;
 
 use std::{
-    env, fs, net::TcpListener, os::unix::fs::PermissionsExt, process::Command, time::Duration,
+    env, fs,
+    net::{TcpListener, TcpStream},
+    os::unix::fs::PermissionsExt,
+    process::Command,
+    time::Duration,
 };
 
 use assert_cmd::assert::OutputAssertExt;
@@ -545,6 +549,45 @@ fn a_shells_pipe_is_read_up_to_the_limit() {
     export(include_str!("../assets/demo/narration.toml").to_owned()).success();
     let refusal = export("#".repeat(2 << 20)).failure();
     assert!(String::from_utf8_lossy(&refusal.get_output().stderr).contains("the limit is 1 MiB"));
+}
+
+#[test]
+fn a_log_has_to_be_a_file() {
+    const LOG: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/screens/by-hand.ndjson");
+    let dir = TempDir::new().unwrap();
+    for args in ["replay /dev/stdin --json", "export /dev/stdin out.md", "report /dev/stdin"] {
+        let refusal = assert_cmd::Command::from(quorate(&dir, args)).write_stdin("").assert();
+        let text = String::from_utf8_lossy(&refusal.failure().get_output().stderr).into_owned();
+        assert!(text.contains("it is a pipe, and a run log has to be a file"), "{args}: {text}");
+
+        quorate(&dir, args).stdin(fs::File::open(LOG).unwrap()).assert().success();
+    }
+}
+
+#[test]
+fn a_pipe_in_sshs_configuration_is_refused_at_once() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    // A client's port refuses connections, and no other test can take it.
+    let client = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+    let port = client.local_addr().unwrap().port();
+    let args = format!("import 127.0.0.1 --port {port} --into new");
+    for (script, pipe) in [
+        ("mkfifo config", Some("config")),
+        ("echo 'Include d/*' > config; mkdir d; mkfifo d/a", Some("d/a")),
+        ("echo 'Include a' > config; echo 'Include=x \"~/.ssh/b\"' > a; mkfifo b", Some("b")),
+        ("echo '#Include a' > config; mkfifo a", None),
+        ("ln -s /dev/null config", None),
+    ] {
+        let dir = TempDir::new().unwrap();
+        let script = format!("mkdir .ssh; cd .ssh; {script}");
+        Command::new("sh").args(["-c", &script]).current_dir(&dir).assert().success();
+
+        let mut run = assert_cmd::Command::from(quorate(&dir, &args));
+        let output = run.timeout(Duration::from_secs(10)).output().unwrap();
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        let expected = pipe.map_or("refused".to_owned(), |file| format!("{file}: it is a pipe"));
+        assert!(text.contains(&expected), "{script}: {text}");
+    }
 }
 
 /// The C library would read each of these hosts as 127.0.0.1.

@@ -52,6 +52,7 @@ impl FileKind {
     pub(crate) const REPORT: Self = Self::new("a report", 8 * MIB);
     pub(crate) const PLAN: Self = Self::new("a saved plan", 8 * MIB);
     pub(crate) const KNOWN_HOSTS: Self = Self::new("a known_hosts file", 256 * MIB);
+    pub(crate) const SSH_CONFIG: Self = Self::new("an SSH configuration", 256 * MIB);
     pub(crate) const RELEASE: Self = Self::new("a release's archive", 256 * MIB);
     pub(crate) const RUN_LOG: Self = Self::new("a run log", 4 * GIB);
     pub(crate) const SNAPSHOT: Self = Self::new("a snapshot", 256 * GIB);
@@ -87,6 +88,15 @@ pub(crate) fn open(path: &Path, kind: FileKind) -> io::Result<File> {
     }
     kind.check_size(file.metadata()?.len())?;
     Ok(file)
+}
+
+/// Opens a file that is read more than once, or at any offset.
+pub(crate) fn open_seekable(path: &Path, kind: FileKind) -> io::Result<File> {
+    if is_shell_pipe(path) {
+        let message = format!("it is a pipe, and {} has to be a file; save it first", kind.noun);
+        return Err(io::Error::other(message));
+    }
+    open(path, kind)
 }
 
 pub(crate) fn read(path: &Path, kind: FileKind) -> io::Result<Vec<u8>> {

@@ -8,6 +8,7 @@ mod bash_relay;
 pub mod cancel;
 mod channel_io;
 mod channel_source;
+mod config_file;
 pub mod connect;
 mod dialer;
 mod download;

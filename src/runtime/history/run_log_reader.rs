@@ -54,7 +54,7 @@ pub fn parse_log(text: &str) -> Vec<Record> {
 /// # Errors
 /// If the file cannot be opened.
 pub fn stream(path: &Path) -> io::Result<Events> {
-    let file = input_file::open(path, FileKind::RUN_LOG)?;
+    let file = input_file::open_seekable(path, FileKind::RUN_LOG)?;
     Ok(Events::new(Source::File(Arc::new(file)), None))
 }
 
@@ -94,7 +94,7 @@ impl RunLogReader {
     /// # Errors
     /// Same as [`RunLogReader::open`].
     pub fn open_partial(path: &Path, max_events: usize) -> Result<Self, RunLogError> {
-        let file = input_file::open(path, FileKind::RUN_LOG)?;
+        let file = input_file::open_seekable(path, FileKind::RUN_LOG)?;
         Self::new(Source::File(Arc::new(file)), path, max_events)
     }
 

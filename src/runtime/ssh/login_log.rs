@@ -11,6 +11,7 @@ use tracing::{Span, info_span};
 use super::{
     HostError,
     connect::{ConnectError, HostSpec},
+    ssh_config::ConfigError,
     sudo::SudoError,
 };
 use crate::base::sanitize;
@@ -56,7 +57,9 @@ pub(super) fn describe(error: &ConnectError) -> String {
             format!("{endpoint} is refusing logins for the moment")
         }
         // ssh can quote a command from its configuration.
-        ConnectError::Config(_) => "`ssh -G` failed for this host (output omitted)".to_owned(),
+        ConnectError::Config(ConfigError::Query { .. }) => {
+            "`ssh -G` failed for this host (output omitted)".to_owned()
+        }
         // A banner can have a link that completes the login.
         ConnectError::Waiting { host, .. } => {
             format!("{host} waits for something else before the login (banner omitted)")
@@ -72,6 +75,7 @@ pub(super) fn describe(error: &ConnectError) -> String {
             "cannot run commands there: sudo failed (output omitted)".to_owned()
         }
         ConnectError::NoShell(_)
+        | ConnectError::Config(ConfigError::Pipe(_))
         | ConnectError::NameNotResolved { .. }
         | ConnectError::Refused { .. }
         | ConnectError::TimedOut { .. }

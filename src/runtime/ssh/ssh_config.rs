@@ -13,7 +13,7 @@ use std::{
 use openssl::hash::MessageDigest;
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::{Cancel, connect::Limit, host_keys};
+use super::{Cancel, config_file::ConfigFile, connect::Limit, host_keys};
 use crate::base::numeric_name;
 
 /// `ssh -G` can hang in a `Match exec` or a DNS lookup.
@@ -84,12 +84,13 @@ pub enum UserSource {
     Cluster,
 }
 
-/// `ssh -G` failed.
+/// ssh's configuration cannot be followed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("`ssh -G {host}` fails, so ~/.ssh/config cannot be followed: {message}")]
-pub struct ConfigError {
-    host: String,
-    message: String,
+pub enum ConfigError {
+    #[error("`ssh -G {host}` fails, so ~/.ssh/config cannot be followed: {message}")]
+    Query { host: String, message: String },
+    #[error("failed to read {0}: it is a pipe, not a file")]
+    Pipe(PathBuf),
 }
 
 /// The supported options. `ssh -G` runs only if a configuration file uses one of them.
@@ -171,6 +172,9 @@ impl Settings {
         cancel: &Cancel,
     ) -> Result<Self, ConfigError> {
         let [user_config, system_config] = config_files();
+        if let Some(pipe) = user_config.find_pipe().or_else(|| system_config.find_pipe()) {
+            return Err(ConfigError::Pipe(pipe));
+        }
         let needs_ssh = may_set(&user_config, &KEYWORDS) || may_set(&system_config, &KEYWORDS);
         let output = if needs_ssh { query_ssh(host, user, port, cancel)? } else { None };
         let mut settings = match output {
@@ -186,7 +190,7 @@ impl Settings {
         if settings.user != local_user() {
             let by_global = !may_set(&user_config, &["user"]) && may_set(&system_config, &["user"]);
             settings.user_source =
-                UserSource::Config(if by_global { system_config } else { user_config });
+                UserSource::Config(if by_global { system_config.path } else { user_config.path });
         }
 
         settings.user = user.map_or(settings.user, str::to_owned);
@@ -236,8 +240,8 @@ impl Settings {
 }
 
 /// The user's configuration, and the system's.
-fn config_files() -> [PathBuf; 2] {
-    [home().join(".ssh/config"), "/etc/ssh/ssh_config".into()]
+fn config_files() -> [ConfigFile; 2] {
+    [&home().join(".ssh/config"), Path::new("/etc/ssh/ssh_config")].map(ConfigFile::read)
 }
 
 /// Whether ssh would hash the name of `host` in `known_hosts` (`HashKnownHosts`).
@@ -268,7 +272,7 @@ fn query_ssh(
     ssh.arg("--").arg(host).stdout(Stdio::piped()).stderr(Stdio::piped());
     let Ok(child) = ssh.spawn() else { return Ok(None) };
 
-    let failed = |message: String| ConfigError { host: host.to_owned(), message };
+    let failed = |message: String| ConfigError::Query { host: host.to_owned(), message };
     let pid = Pid::from_child(&child);
     let output =
         cancel.run_detached("ssh-config", SSH_CONFIG_TIMEOUT, move || child.wait_with_output());
@@ -441,13 +445,10 @@ pub fn expand_tilde(path: &str) -> PathBuf {
 }
 
 /// Whether a configuration file uses any of `keywords`, or includes files that might.
-fn may_set(file: &Path, keywords: &[&str]) -> bool {
-    let Ok(text) = std::fs::read(file) else { return false };
-    String::from_utf8_lossy(&text).lines().any(|line| {
-        let mut words = line.trim().splitn(2, |c: char| c.is_whitespace() || c == '=');
-        let keyword = words.next().unwrap_or_default().to_ascii_lowercase();
-        let value = words.next().unwrap_or_default().trim();
-        keywords.contains(&keyword.as_str()) || (keyword == "include" && !includes_nothing(value))
+fn may_set(file: &ConfigFile, keywords: &[&str]) -> bool {
+    file.lines().any(|(keyword, mut words)| {
+        keywords.contains(&keyword.as_str())
+            || (keyword == "include" && !words.all(includes_nothing))
     })
 }
 
@@ -552,11 +553,11 @@ mod tests {
             ("Include other\n", true),
         ] {
             std::fs::write(&file, text).unwrap();
-            assert_eq!(may_set(&file, &KEYWORDS), want, "{text}");
+            assert_eq!(may_set(&ConfigFile::read(&file), &KEYWORDS), want, "{text}");
         }
         std::fs::write(&file, &conf).unwrap();
         std::fs::write(dir.path().join("a.conf"), "").unwrap();
-        assert!(may_set(&file, &KEYWORDS));
-        assert!(!may_set(&dir.path().join("none"), &KEYWORDS));
+        assert!(may_set(&ConfigFile::read(&file), &KEYWORDS));
+        assert!(!may_set(&ConfigFile::read(&dir.path().join("none")), &KEYWORDS));
     }
 }
