@@ -5,6 +5,7 @@
 
 pub mod anonymous;
 mod braille;
+mod canvas;
 pub mod cast;
 mod footer;
 pub mod frames;

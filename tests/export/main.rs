@@ -2,10 +2,12 @@
 
 mod browser;
 mod cutting;
+mod drawing;
 mod images;
 mod marking;
 mod pacing;
 mod players;
+mod recorded_lab;
 mod samples;
 mod saving;
 mod verify;

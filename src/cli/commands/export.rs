@@ -1,7 +1,8 @@
 //! `quorate export`: converts a run log to a shareable file.
 
 use std::{
-    io::{self, Write},
+    convert::Infallible,
+    io::Write,
     path::{Path, PathBuf},
     str::FromStr,
 };
@@ -202,13 +203,17 @@ fn render(
 ) -> Result<Vec<u8>> {
     let options = render_options(args, &run.events);
     let bytes = match kind {
-        Format::Cast => {
-            let mut bytes = Vec::new();
-            cast::write(&run.events, &run.chapters, &options, &mut bytes)?;
-            bytes
+        Format::Cast => with_drawing_bar(global, |progress| {
+            cast::recording(&run.events, &run.chapters, &options, |frame| progress(frame.percent))
+        })?
+        .into_bytes(),
+        Format::Html => with_drawing_bar(global, |progress| {
+            html::page(&run.events, &run.chapters, &options, progress)
+        })?
+        .into_bytes(),
+        Format::Svg => {
+            render_svg(global, run, run.still(at_ms, &options), args, &options).into_bytes()
         }
-        Format::Html => html::page(&run.events, &run.chapters, &options)?.into_bytes(),
-        Format::Svg => render_svg(run, run.still(at_ms, &options), args, &options)?.into_bytes(),
         Format::Png => note_missing_glyphs(global, png::still(&run.still(at_ms, &options))?)?,
         Format::Gif => render_gif(global, run, &options)?.0,
         Format::Mp4 => {
@@ -261,14 +266,19 @@ pub(super) fn write_and_announce(
     Ok(Exit::Success)
 }
 
+/// Shows a progress bar, to which `draw` passes percentages.
+fn with_drawing_bar<T>(global: &GlobalArgs, draw: impl FnOnce(&mut dyn FnMut(u64)) -> T) -> T {
+    with_percent_bar(global, "Drawing", |progress| draw(&mut |percent| progress(percent, 100)))
+}
+
 /// Returns the GIF, and its duration in milliseconds.
 fn render_gif(
     global: &GlobalArgs,
     run: &Recording,
     options: &RenderOptions,
 ) -> Result<(Vec<u8>, u64)> {
-    let (image, total_ms) = with_percent_bar(global, "Drawing", |progress| {
-        gif::animation(&run.events, &run.chapters, options, |percent| progress(percent, 100))
+    let (image, total_ms) = with_drawing_bar(global, |progress| {
+        gif::animation(&run.events, &run.chapters, options, progress)
     })?;
     Ok((note_missing_glyphs(global, image)?, total_ms))
 }
@@ -284,23 +294,27 @@ fn note_missing_glyphs(global: &GlobalArgs, Image { bytes, missing }: Image) -> 
 }
 
 fn render_svg(
+    global: &GlobalArgs,
     run: &Recording,
     still: Buffer,
     args: &ExportArgs,
     options: &RenderOptions,
-) -> Result<String> {
+) -> String {
     let title = start_event(&run.events).map_or_default(title);
     if !args.animate {
-        return Ok(svg::still(&still, &title));
+        return svg::still(&still, &title);
     }
 
     let options = RenderOptions { frame_interval_ms: MIN_FRAME_INTERVAL_MS, ..options.clone() };
     let mut animation = svg::Animation::new(still);
-    render_frames(&run.events, &run.chapters, &options, |frame| {
-        animation.push_frame(frame.at_ms, frame.buffer);
-        Ok::<(), io::Error>(())
-    })?;
-    Ok(animation.finish(&title, args.duration.map(|seconds| seconds * 1000)))
+    let Ok(()) = with_drawing_bar(global, |progress| {
+        render_frames(&run.events, &run.chapters, &options, |frame| {
+            animation.push_frame(frame);
+            progress(frame.percent);
+            Ok::<(), Infallible>(())
+        })
+    });
+    animation.finish(&title, args.duration.map(|seconds| seconds * 1000))
 }
 
 pub(super) fn anonymize_events(events: &[Record], chapters: &mut [Chapter]) -> Result<Vec<Record>> {

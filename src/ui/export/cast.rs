@@ -4,7 +4,7 @@
 //!
 //! As on a real terminal, only changed cells are written.
 
-use std::io::{self, Write};
+use std::{fmt::Write, io};
 
 use ratatui::{
     backend::{Backend, CrosstermBackend},
@@ -13,40 +13,40 @@ use ratatui::{
 };
 
 use super::{
-    frames::{RenderOptions, render_frames},
+    frames::{Frame, RenderOptions, render_frames},
     palette,
 };
 use crate::{logic::record::Record, runtime::history::run_log_reader::Chapter};
 
-/// Writes the run as an asciicast.
+/// Returns the run as an asciicast. `on_frame` sees each of its frames.
 ///
 /// # Errors
-/// If writing to `out` fails.
-pub fn write(
+/// If a frame cannot be encoded.
+pub fn recording(
     events: &[Record],
     chapters: &[Chapter],
     options: &RenderOptions,
-    out: &mut impl Write,
-) -> io::Result<()> {
-    writeln!(out, "{}", header(events, options))?;
+    mut on_frame: impl FnMut(&Frame<'_>),
+) -> io::Result<String> {
+    let mut cast = format!("{}\n", header(events, options));
     // With NO_COLOR set, crossterm would emit broken color codes. The theme controls color.
     crossterm::style::force_color_output(true);
-    let mut previous: Option<Buffer> = None;
     render_frames(events, chapters, options, |frame| {
-        let text = encode_diff(previous.as_ref(), frame.buffer)?;
+        let text = encode_diff(frame.previous, frame.buffer)?;
         let seconds = Seconds(frame.at_ms);
         // A repeated frame makes the recording last until then.
         if !text.is_empty() || frame.chapters.is_empty() {
-            writeln!(out, "[{seconds},\"o\",{}]", serde_json::Value::from(text))?;
+            let _ = writeln!(cast, "[{seconds},\"o\",{}]", serde_json::Value::from(text));
         }
         // Markers follow their frame, so a player that pauses on one shows that frame.
         for chapter in &frame.chapters {
             let title = serde_json::Value::from(chapter.title.as_str());
-            writeln!(out, "[{seconds},\"m\",{title}]")?;
+            let _ = writeln!(cast, "[{seconds},\"m\",{title}]");
         }
-        previous = Some(frame.buffer.clone());
-        Ok(())
-    })
+        on_frame(frame);
+        Ok::<(), io::Error>(())
+    })?;
+    Ok(cast)
 }
 
 /// Displays milliseconds as seconds with three decimals.

@@ -2,12 +2,12 @@
 //!
 //! The frames follow the [`Timeline`] of the given chapters, as a replay does.
 
-use std::{mem, sync::Arc, time::Duration};
+use std::mem;
 
 use jiff::tz::Offset;
-use ratatui::{Terminal, backend::TestBackend, buffer::Buffer};
+use ratatui::buffer::Buffer;
 
-use super::footer;
+use super::{canvas::Canvas, footer};
 use crate::{
     logic::record::{Event, Record},
     runtime::history::{
@@ -15,9 +15,7 @@ use crate::{
         gaps::gaps,
         timeline::{MAX_IDLE_MS, Take, Timeline},
     },
-    ui::screen::{
-        Capabilities, Computer, Context, Model, Msg, RunMode, Source, follow_replay, update, view,
-    },
+    ui::screen::Source,
 };
 
 /// Matches the frame rate of the live screen.
@@ -59,6 +57,8 @@ pub struct Frame<'a> {
     /// How much of the recording is rendered.
     pub percent: u64,
     pub buffer: &'a Buffer,
+    /// The frame before this one.
+    pub previous: Option<&'a Buffer>,
 }
 
 /// Renders a run, and calls `on_frame` for each frame in order. Without chapters, all of it is shown.
@@ -79,7 +79,7 @@ pub fn render_frames<E>(
         events,
         chapters,
         duration_ms: timeline.duration_ms(),
-        model: new_model(options, Source::Export),
+        canvas: Canvas::new(options, Source::Export),
         applied: 0,
         begun: 0,
         last: None,
@@ -95,7 +95,8 @@ pub fn render_frames<E>(
     let Recorder { last, duration_ms: at_ms, mut on_frame, .. } = recorder;
     if let Some((_, buffer)) = last.filter(|(shown_ms, _)| *shown_ms < at_ms) {
         let run_ms = last_take.last_ms;
-        on_frame(&Frame { at_ms, run_ms, chapters: Vec::new(), percent: 100, buffer: &buffer })?;
+        let (buffer, previous) = (&buffer, Some(&buffer));
+        on_frame(&Frame { at_ms, run_ms, chapters: Vec::new(), percent: 100, buffer, previous })?;
     }
     Ok(())
 }
@@ -118,15 +119,15 @@ pub fn recorded_size(events: &[Record]) -> Option<(u16, u16)> {
 
 /// Renders the screen as it was `ms` milliseconds into the run.
 pub fn render_still(events: &[Record], ms: u64, options: &RenderOptions) -> Buffer {
-    render_moment(new_model(options, Source::Log), events, ms, options)
+    render_moment(Canvas::new(options, Source::Log), events, ms)
 }
 
-fn render_moment(mut model: Model, events: &[Record], ms: u64, options: &RenderOptions) -> Buffer {
+fn render_moment(mut canvas: Canvas, events: &[Record], ms: u64) -> Buffer {
     for record in events.iter().take_while(|s| s.ms <= ms) {
-        apply_event(&mut model, record);
+        canvas.apply(record);
     }
     let end = events.last().map_or(0, |s| s.ms);
-    render_at(&mut model, ms.min(end), options)
+    canvas.draw(ms.min(end)).clone()
 }
 
 /// Like [`render_still`], with the chapter and its caption in place of the keys. For a time
@@ -139,44 +140,9 @@ pub fn render_picture(
 ) -> Buffer {
     let end_ms = chapters.last().and_then(|last| last.cut_ms).unwrap_or(u64::MAX);
     let ms = ms.min(end_ms.saturating_sub(1));
-    let mut buffer = render_moment(new_model(options, Source::Export), events, ms, options);
+    let mut buffer = render_moment(Canvas::new(options, Source::Export), events, ms);
     footer::draw(chapters, index_at(chapters, ms), &mut buffer);
     buffer
-}
-
-fn new_model(options: &RenderOptions, source: Source) -> Model {
-    // A recording's clock starts with the run.
-    let run_started_at = Some(Duration::ZERO);
-    let mut model = Model::from(Context {
-        computer: Arc::new(Computer { offset: options.offset, ..Computer::default() }),
-        run_started_at,
-        source,
-        ..Context::default()
-    });
-    update(&mut model, Msg::Resized(options.columns, options.rows));
-    model
-}
-
-/// Applies an event as replay does. Pages catch up in [`render_at`].
-fn apply_event(model: &mut Model, record: &Record) {
-    if let Event::RunStarted(started) = &record.event {
-        model.capabilities = Capabilities::for_intent(started.intent);
-        model.mode = if started.practice { RunMode::Practice } else { RunMode::Live };
-    }
-    model.run.apply(record);
-}
-
-/// Advances the clock and the current page to `ms`, and draws the screen.
-fn render_at(model: &mut Model, ms: u64, options: &RenderOptions) -> Buffer {
-    update(model, Msg::Tick(Duration::from_millis(ms)));
-    follow_replay(model);
-    draw(model, options)
-}
-
-fn draw(model: &Model, options: &RenderOptions) -> Buffer {
-    let Ok(mut screen) = Terminal::new(TestBackend::new(options.columns, options.rows));
-    let Ok(drawn) = screen.draw(|frame| view(model, frame));
-    drawn.buffer.clone()
 }
 
 struct Recorder<'a, S> {
@@ -186,8 +152,8 @@ struct Recorder<'a, S> {
     chapters: &'a [Chapter],
     /// The length of the recording.
     duration_ms: u64,
-    model: Model,
-    /// How many events the model has.
+    canvas: Canvas,
+    /// How many events the canvas has.
     applied: usize,
     /// How many chapters the frames so far have announced.
     begun: usize,
@@ -222,34 +188,35 @@ where
         }
     }
 
-    /// Brings the model to the state after the events up to `ms`.
+    /// Brings the canvas to the state after the events up to `ms`.
     fn seek(&mut self, ms: u64) {
         let count = self.events.partition_point(|record| record.ms <= ms);
         if count < self.applied {
-            self.model = new_model(self.options, Source::Export);
+            self.canvas = Canvas::new(self.options, Source::Export);
             self.applied = 0;
         }
         for record in self.events.get(self.applied..count).unwrap_or_default() {
-            apply_event(&mut self.model, record);
+            self.canvas.apply(record);
         }
         self.applied = count;
     }
 
     fn capture(&mut self, take: &Take, run_ms: u64) -> Result<(), E> {
-        let mut buffer = render_at(&mut self.model, run_ms, self.options);
-        footer::draw(self.chapters, Some(take.chapter), &mut buffer);
+        let buffer = self.canvas.draw(run_ms);
+        footer::draw(self.chapters, Some(take.chapter), buffer);
 
         let announced = mem::replace(&mut self.begun, take.chapter + 1);
         let chapters = self.chapters.get(announced..self.begun).unwrap_or_default();
         let chapters: Vec<_> = chapters.iter().filter(|new| !new.is_repeat).cloned().collect();
-        if chapters.is_empty() && self.last.as_ref().is_some_and(|(_, last)| *last == buffer) {
+        let previous = self.last.as_ref().map(|(_, last)| last);
+        if chapters.is_empty() && previous == Some(buffer) {
             return Ok(());
         }
 
         let at_ms = take.to_playback_ms(run_ms);
         let percent = 100 * at_ms / self.duration_ms.max(1);
-        (self.on_frame)(&Frame { at_ms, run_ms, chapters, percent, buffer: &buffer })?;
-        self.last = Some((at_ms, buffer));
+        (self.on_frame)(&Frame { at_ms, run_ms, chapters, percent, buffer, previous })?;
+        self.last = Some((at_ms, buffer.clone()));
         Ok(())
     }
 }

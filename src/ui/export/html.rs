@@ -5,18 +5,14 @@
 
 use std::{fmt::Write, io};
 
-use super::{
-    cast,
-    frames::{RenderOptions, render_frames},
-    palette, svg, transcript,
-};
+use super::{cast, frames::RenderOptions, palette, svg, transcript};
 use crate::{
     base::units::elapsed, logic::record::Record, runtime::history::run_log_reader::Chapter,
 };
 
 const TEMPLATE: &str = include_str!("../../../assets/export/page.html");
 
-/// Renders the run as an HTML document.
+/// Renders the run as an HTML document. `on_progress` gets percentages.
 ///
 /// # Errors
 /// If the recording cannot be encoded.
@@ -24,18 +20,15 @@ pub fn page(
     events: &[Record],
     chapters: &[Chapter],
     options: &RenderOptions,
+    mut on_progress: impl FnMut(u64),
 ) -> io::Result<String> {
-    let mut cast_bytes = Vec::new();
-    cast::write(events, chapters, options, &mut cast_bytes)?;
-    let cast_text = String::from_utf8(cast_bytes).map_err(io::Error::other)?;
-
     let title = svg::escape(&super::start_event(events).map_or_default(super::title));
     let mut poster = None;
     let mut list = String::new();
-    render_frames(events, chapters, options, |frame| {
+    let cast_text = cast::recording(events, chapters, options, |frame| {
         poster.get_or_insert_with(|| svg::still(frame.buffer, &title));
         list.extend(frame.chapters.iter().map(|chapter| chapter_button(chapter, frame.at_ms)));
-        Ok::<(), io::Error>(())
+        on_progress(frame.percent);
     })?;
 
     let values = [

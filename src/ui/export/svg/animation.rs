@@ -13,6 +13,7 @@ use super::{
     row::{Row, format_tenths},
     rows,
 };
+use crate::ui::export::{cast::Seconds, frames::Frame};
 
 /// How long the final frame shows before the animation loops.
 const END_PAUSE_MS: u64 = 4000;
@@ -80,11 +81,14 @@ impl Animation {
         Self { strips: rows(&still).map(strip).collect(), still, end_ms: 0 }
     }
 
-    pub fn push_frame(&mut self, at_ms: u64, buffer: &Buffer) {
-        for (strip, (_, cells)) in self.strips.iter_mut().zip(rows(buffer)) {
-            strip.push(at_ms, Row::from_cells(cells));
+    pub fn push_frame(&mut self, frame: &Frame<'_>) {
+        let mut previous_rows = frame.previous.into_iter().flat_map(rows);
+        for (strip, row) in self.strips.iter_mut().zip(rows(frame.buffer)) {
+            if previous_rows.next() != Some(row) {
+                strip.push(frame.at_ms, Row::from_cells(row.1));
+            }
         }
-        self.end_ms = at_ms;
+        self.end_ms = frame.at_ms;
     }
 
     /// Renders the animation. `loop_ms` stretches or compresses it to that length.
@@ -117,7 +121,7 @@ impl Animation {
     /// Renders the rules that animate each row with more than one variant.
     fn css(&self, loop_ms: Option<u64>) -> String {
         let total_ms = self.end_ms + END_PAUSE_MS;
-        let seconds = crate::ui::export::cast::Seconds(loop_ms.unwrap_or(total_ms));
+        let seconds = Seconds(loop_ms.unwrap_or(total_ms));
 
         let mut css = String::new();
         for (y, strip) in self.strips.iter().enumerate().filter(|(_, s)| s.variants.len() > 1) {

@@ -5,7 +5,9 @@
 
 use std::{fmt, time::Duration};
 
-use super::{ByHand, Emulator, record};
+use ratatui::buffer::Buffer;
+
+use super::{ByHand, Emulator, record, terminal};
 use crate::{
     cluster::Secret,
     logic::record::{
@@ -14,7 +16,7 @@ use crate::{
     },
     ui::screen::{
         frame::Context,
-        kit::{Command, KeyHint, text},
+        kit::{Command, KeyHint, RowWriter, Theme, text},
         lab::{Effect, LabState},
     },
 };
@@ -159,6 +161,23 @@ impl ByHand {
         let (height, width) = self.shell_size(cx, lab);
         self.shell.terminal = Emulator::new(height, width);
         self.shell.on_output(rows.join("\r\n").as_bytes());
+    }
+
+    /// Draws the latest recorded rows over the earlier ones in `buf`, which has this page. Returns
+    /// `false` if the page has no recorded shell.
+    pub(crate) fn redraw_recorded(
+        &mut self,
+        cx: &Context,
+        lab: &LabState,
+        buf: &mut Buffer,
+    ) -> bool {
+        let (Some(area), Some((_, rows))) = (self.shell.area.get(), &cx.run.shell_screen) else {
+            return false;
+        };
+        self.show_recorded(cx, lab, rows);
+        let theme = Theme::new(cx.appearance.color);
+        terminal::draw(self.shell.terminal.screen(), false, &theme, &mut RowWriter::new(area, buf));
+        true
     }
 }
 

@@ -1,6 +1,8 @@
 //! The shells on the nodes: their output, and the keys that reach them.
 
-use std::time::Duration;
+use std::{cell::Cell, time::Duration};
+
+use ratatui::layout::Rect;
 
 use crossterm::event::{KeyCode, KeyEvent};
 
@@ -41,6 +43,8 @@ pub struct Shell {
     /// The mistake found in the output of the last command.
     pub(super) mistake: Option<ShellMistake>,
     pub(super) sudo_password: SudoPassword,
+    /// Where the terminal was last drawn.
+    pub(super) area: Cell<Option<Rect>>,
 }
 
 impl Shell {

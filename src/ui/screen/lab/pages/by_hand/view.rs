@@ -161,7 +161,9 @@ fn draw_shell(page: &ByHand, cx: &Context, theme: &Theme, areas: Areas, buf: &mu
         return writer.paragraph(if page.lacks_recording(cx) { NOT_RECORDED } else { "…" });
     }
     let has_cursor = page.in_shell() && !shell.terminal.is_scrolled();
-    terminal::draw(shell.terminal.screen(), has_cursor, theme, &mut writer);
+    let (area, buf) = writer.take(writer.rows_left());
+    shell.area.set(Some(area));
+    terminal::draw(shell.terminal.screen(), has_cursor, theme, &mut RowWriter::new(area, buf));
 }
 
 /// The checklist's title. A change such as a join or a restore reuses the steps of a setup, whose
