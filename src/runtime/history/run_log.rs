@@ -17,8 +17,8 @@ use crate::{
     logic::record::{Event, Record},
 };
 
-/// Beyond this size, output is left out. A long run takes less than 10 MB, and a recorded shell with
-/// constant output about 25 MB an hour.
+/// Beyond this size, output is left out. A long run takes less than 10 MB, but a recorded shell
+/// can log ten screens a second.
 const OUTPUT_LIMIT_BYTES: u64 = 80_000_000;
 /// Logged once, on reaching the limit.
 const TRUNCATION_NOTICE: &str =
@@ -198,7 +198,9 @@ mod tests {
         let kinds_logged_after = |bytes| {
             let file = tempfile::NamedTempFile::new().unwrap();
             let mut log = RunLog { bytes, ..RunLog::new(file.reopen().unwrap(), PathBuf::new()) };
-            lab.iter().for_each(|record| log.write(record).unwrap());
+            for record in &lab {
+                log.write(record).unwrap();
+            }
             let text = fs::read_to_string(&file).unwrap();
             assert_eq!(text.matches(TRUNCATION_NOTICE).count(), usize::from(bytes > 0));
             let lines = text.lines().filter(|line| !line.contains(TRUNCATION_NOTICE));
