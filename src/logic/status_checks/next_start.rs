@@ -35,6 +35,7 @@ use crate::{
                 LOCAL_UNIT_PATH, RELEASES_DIR,
             },
         },
+        status::NoAnswerKind,
         steps::install::{drop_in, tarball},
     },
 };
@@ -206,6 +207,8 @@ fn kind_of(fault: &Fault, observed: &Observed<'_>) -> Kind {
     let is_release = observed.cluster.etcd.version.is_some();
     match fault {
         Fault::LostData(_) => Kind::LostData,
+        // While members run without a quorum, `up` corrects no file's owner or mode.
+        Fault::Denied { .. } if has_lost_quorum_to_tls(observed) => Kind::OtherFault,
         Fault::Missing(path) | Fault::Empty(path) | Fault::Denied { path, .. }
             if is_installed_by_up(path, observed) =>
         {
@@ -215,6 +218,12 @@ fn kind_of(fault: &Fault, observed: &Observed<'_>) -> Kind {
         Fault::NoUnit if is_release => Kind::OwnFile,
         _ => Kind::OtherFault,
     }
+}
+
+fn has_lost_quorum_to_tls(observed: &Observed<'_>) -> bool {
+    let members = &observed.status.members;
+    let broken = members.iter().filter(|member| member.fails_with(NoAnswerKind::BrokenTls));
+    broken.count() > fault_tolerance(members.len())
 }
 
 fn is_installed_by_up(path: &Path, observed: &Observed<'_>) -> bool {
