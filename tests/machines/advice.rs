@@ -19,6 +19,9 @@ use libtest_mimic::Trial;
 use self::script::Script;
 use crate::support::{fixture::cluster, pool::Test};
 
+/// The start of the names of the scripts that need an older build's cluster.
+const UPGRADING: &str = "advice::upgrading::";
+
 pub(crate) fn tests() -> Vec<Test> {
     let inspection = Test {
         name: inspection::TEST.to_owned(),
@@ -26,6 +29,7 @@ pub(crate) fn tests() -> Vec<Test> {
         body: Box::new(inspection::commands_that_inspect_run),
     };
     let scripts = Script::all().into_iter().chain(hand_built::scripts());
+    let scripts = scripts.filter(|script| !script.name.starts_with(UPGRADING));
     let scripts = scripts.filter(Script::has_programs).map(|script| Test {
         name: script.name.clone(),
         fixture: script.fixture,
@@ -73,6 +77,19 @@ pub(crate) fn consent_tests_of(program: &Path) -> Vec<Test> {
             name: format!("setup::baseline::it_accepts_the_consents_of_{name}"),
             fixture: script.fixture,
             body: Box::new(move |lab| reader::run_with(&program, lab, &script)),
+        })
+    });
+    tests.collect()
+}
+
+/// The scripts in `upgrading`, which follow the changelog's steps on clusters of `QUORATE_BASELINE`.
+pub(crate) fn upgrading_tests() -> Vec<Test> {
+    let tests = Script::all().into_iter().filter_map(|script| {
+        let name = script.name.strip_prefix(UPGRADING)?;
+        Some(Test {
+            name: format!("setup::baseline::upgrading::{name}"),
+            fixture: script.fixture,
+            body: Box::new(move |lab| reader::run(lab, &script)),
         })
     });
     tests.collect()

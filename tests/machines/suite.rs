@@ -606,5 +606,6 @@ fn baseline() -> Vec<Test> {
         any_order::a_lab_of_the_baseline_continues_and_gets_one_true_report => bare(3),
     });
     tests.extend(super::advice::consent_tests_of(&program));
+    tests.extend(super::advice::upgrading_tests());
     tests
 }

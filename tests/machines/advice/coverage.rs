@@ -64,13 +64,15 @@ fn remedies() -> BTreeMap<String, Option<&'static str>> {
     remedies
 }
 
-/// The manual's blocks and rows, and the test that runs it if it is a plain `sh` block.
+/// The manual's blocks and rows and the steps of an upgrade, each with the test that runs it if it
+/// is a plain `sh` block.
 fn passages() -> BTreeMap<String, Option<&'static str>> {
     let is_in_manual =
         |page: &String| page.starts_with("docs/") && !page.starts_with("docs/development/");
     let pages = references().into_iter().filter(is_in_manual);
     let blocks = pages.flat_map(|page| Passage::all(&page, PassageKind::Block));
     let rows = PAGES_WITH_ROWS.into_iter().flat_map(|page| Passage::all(page, PassageKind::Row));
+    let rows = rows.chain(Passage::upgrading_steps());
     let default = |passage: &Passage| {
         let is_sh = crate::shared::commands::blocks(&passage.page, "sh").contains(&passage.text);
         let needs_machines =

@@ -31,6 +31,17 @@ impl Passage {
             .collect()
     }
 
+    /// The rows of the changelog's newest table under *Upgrading*.
+    pub(crate) fn upgrading_steps() -> Vec<Self> {
+        let page = "CHANGELOG.md";
+        let changelog = text(page);
+        let (_, rest) = changelog.split_once("\n### Upgrading\n").expect("the heading");
+        let rows = rows(rest.split_once("\n#").map_or(rest, |(section, _)| section));
+        assert!(!rows.is_empty(), "{page} has no table under Upgrading");
+        let passage = |text| Self { page: page.to_owned(), kind: PassageKind::Row, text };
+        rows.into_iter().map(passage).collect()
+    }
+
     /// The only passage that contains `part`. If several do, it has to be the whole text of one.
     pub(crate) fn find(page: &str, kind: PassageKind, part: &str) -> Result<Self, String> {
         let mut passages = Self::all(page, kind);

@@ -191,6 +191,7 @@ fn parse_fixture(line: &str) -> Option<Fixture> {
         "cluster" => fixture::cluster(count),
         "installed" => fixture::installed(count),
         "bare" => fixture::bare(count),
+        "with_puppet" => fixture::with_puppet(count),
         "with_ufw" => fixture::with_ufw(count),
         "with_both_firewalls" => fixture::with_both_firewalls(count),
         "rocky_stand_ins" => fixture::rocky_stand_ins(count),
