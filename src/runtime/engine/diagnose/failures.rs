@@ -72,6 +72,7 @@ fn login_finding(
             );
         }
         ConnectError::Waiting { .. } => Key::LOGIN_REFUSED_WAITING,
+        ConnectError::Config(_) => Key::NO_WAY_IN_CONFIG,
         ConnectError::Proxy { .. } => Key::NO_WAY_IN_PROXY,
         ConnectError::NoCommonAlgorithm { .. } => Key::NO_WAY_IN_ALGORITHMS,
         ConnectError::Busy { .. } => Key::NO_WAY_IN_BUSY,
@@ -130,4 +131,21 @@ pub(crate) fn unusable_certificate(node: &MemberName, reason: &str) -> Diagnosis
 pub(crate) fn restarted(node: &MemberName, unit: &str) -> Diagnosis {
     let evidence = unit.lines().map(str::to_owned).collect();
     found(Key::RESTARTED, Some(node), values!()).with_evidence(evidence)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::runtime::ssh::ssh_config::ConfigError;
+
+    #[test]
+    fn a_faulty_ssh_configuration_is_not_blamed_on_the_node() {
+        let remedy =
+            |error| connect_failed(&"n1".parse().unwrap(), &error).finding.finding().remedy;
+        let of_config = remedy(ConnectError::Config(ConfigError::Pipe("config".into())));
+        assert!(
+            of_config.contains("on this computer") && !of_config.contains("sshd"),
+            "{of_config}"
+        );
+    }
 }
