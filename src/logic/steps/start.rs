@@ -194,7 +194,7 @@ mod tests {
     fn a_probe_is_skipped_only_if_the_survey_saw_all_of_it_pass() {
         let facts =
             |lines: &str| Facts::parse(&format!("survey 1\n{lines}\nsurvey ends\n"), 0).unwrap();
-        let unit = |stale| format!("unit NeedDaemonReload={stale}\nunit DropInPaths={}", DROP_IN);
+        let unit = |stale| format!("unit NeedDaemonReload={stale}\nunit DropInPaths={DROP_IN}");
         assert!(reload_units(&facts(&unit("no"))).passed_in_survey);
         for lines in [&unit("yes"), "unit NeedDaemonReload=no", ""] {
             assert!(!reload_units(&facts(lines)).passed_in_survey, "{lines}");

@@ -43,7 +43,7 @@ pub enum Job {
         step: Step,
         tasks: Vec<Task>,
         /// The probes are skipped while this script's output shows that the node is at rest.
-        fingerprint: Option<Script>,
+        fingerprint: Option<Box<Script>>,
     },
     /// Find the steps in which one of these tasks is not done. Read-only.
     FindOpenSteps {

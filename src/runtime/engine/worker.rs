@@ -189,7 +189,7 @@ impl Worker {
             Job::Probe(tasks) => self.probe(&tasks),
             Job::Apply(task) => self.apply(&task),
             Job::CheckManualStep { step, tasks, fingerprint } => {
-                self.check_manual_step(step, &tasks, fingerprint.as_ref())
+                self.check_manual_step(step, &tasks, fingerprint.as_deref())
             }
             Job::FindOpenSteps { tasks, only_if_changed } => {
                 self.find_open_steps(&tasks, only_if_changed)

@@ -72,7 +72,7 @@ WantedBy=multi-user.target
 pub(super) fn task(node: &NodeContext<'_>) -> Task {
     let content = content(node.cluster);
     let probe = probe_content(LOCAL_UNIT_PATH, &Digest::of(content.as_bytes()))
-        .line(format!("[ ! -e {0} ] || {{ echo '{0} is for the package'; exit 1; }}", DROP_IN));
+        .line(format!("[ ! -e {DROP_IN} ] || {{ echo '{DROP_IN} is for the package'; exit 1; }}"));
 
     // Back up an existing unit, unless it is only a mask.
     let create = |temp: &str| {

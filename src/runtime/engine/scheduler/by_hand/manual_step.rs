@@ -47,7 +47,7 @@ pub(crate) fn next_check(run: &RunProgress, progress: &NodeProgress) -> Option<N
         (_, Some(tasks), _) => NextAction::Job(Job::CheckManualStep {
             step: watch.step,
             tasks: tasks.clone(),
-            fingerprint: watch.fingerprint.clone().filter(|_| !watch.is_requested),
+            fingerprint: watch.fingerprint.clone().filter(|_| !watch.is_requested).map(Box::new),
         }),
     })
 }
