@@ -1,8 +1,8 @@
-# await_wal: returns once etcd has created its WAL or has ended, or after a second. bash can pause without a
-# program, by reading from a pipe that stays empty.
+# await_wal: returns once etcd has created its WAL or has ended, or after ten seconds. bash can pause
+# without a program, by reading from a pipe that stays empty.
 await_wal() {
   # shellcheck disable=SC2016 # bash expands them
-  bash -c 'for _ in {1..100}; do [ ! -d "$1" ] && [ -e "/proc/$0/exe" ] || break; read -rt 0.01; done <> <(:)' \
+  bash -c 'for _ in {1..1000}; do [ ! -d "$1" ] && [ -e "/proc/$0/exe" ] || break; read -rt 0.01; done <> <(:)' \
     "$MainPID" "$data/member/wal"
 }
 
