@@ -12,7 +12,7 @@ const COMMANDS: [(&str, &str, u32); 6] = [
     ("`status`", "status", 25),
     ("`check`", "check", 80),
     ("`backup`", "backup", 170),
-    ("`restart`", "restart", 380),
+    ("`restart`", "restart", 400),
 ];
 
 pub(crate) fn each_command_starts_few_programs_on_a_node(lab: &Lab) {

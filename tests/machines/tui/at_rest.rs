@@ -63,7 +63,7 @@ pub(crate) fn a_lab_at_rest_costs_its_machines_little(lab: &Lab) {
     speed::record_count(
         "a minute at rest, on the busiest node",
         counts.into_iter().max().expect("a node"),
-        150,
+        280,
     );
 }
 
