@@ -149,6 +149,7 @@ fn build(name: &str, address: &str, peers: &[String], data_dir: &str) -> Script 
         .include(wal::HAS_NO_DATA)
         .include(TLS_PROGRESS)
         .include(layout::profile_is_managed())
+        .include(include_str!("survey/addresses.sh"))
         .include(include_str!("survey/file_status.sh"))
         .include(include_str!("survey/restrictions.sh"))
         .include(include_str!("survey/survey.sh"))

@@ -28,29 +28,7 @@ for f in ${files#*/etc/default/etcd}; do
 done
 firewall=$(read_firewall "$own_address")
 echo "$firewall"
-# report_address DEVICE FAMILY ADDRESS/LENGTH FLAG…
-report_address() {
-  echo "address ${3%/*}"
-  marks=
-  for flag in deprecated temporary; do case " $* " in *" $flag "*) marks="$marks $flag" ;; esac; done
-  echo "interface $1 $3$marks"
-}
-# One process prints "INDEX: DEVICE inet ADDRESS/LENGTH FLAGS…" for each address, and then
-# "PEER [via GATEWAY] dev DEVICE src SOURCE" for each peer that has a route.
-network=$({ echo 'address show scope global' && printf 'route get %s\n' $peers; } | ip -o -force -batch - 2>/dev/null)
-has_other_source=
-while read -r to line; do
-  case "$to $line" in
-    *' inet '* | *' inet6 '*) report_address $line ;;
-    *' src '*)
-      [ "$to" != local ] || to=${line%% *}
-      source=${line#*src } && source=${source%% *}
-      echo "source $to $source"
-      [ "$source" = "$own_address" ] || has_other_source=yes ;;
-  esac
-done <<LINES
-$network
-LINES
+survey_addresses
 # Open connections outlive a firewall's rules, so only new ones show whether a member can restart. etcd logs
 # them as errors, so a running member tests them only if there is a reason to doubt.
 if [ "$state" != active ] || [ -n "$firewall$has_other_source" ] || ! profile_is_managed; then

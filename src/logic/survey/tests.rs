@@ -135,3 +135,17 @@ fn a_process_has_its_age_whatever_its_name_and_none_after_its_end() {
     assert!((-1..60).contains(&seconds.parse::<i64>().unwrap()), "{output}");
     assert_eq!(end, "ended");
 }
+
+#[test]
+fn a_route_through_an_ipv6_gateway_is_no_address() {
+    let answer = "2: eth0    inet 192.0.2.1/24 scope global deprecated eth0
+192.0.2.2 dev eth0 src 192.0.2.1 uid 0
+192.0.2.3 via inet6 fe80::1 dev eth1 src 192.0.2.9 uid 0";
+    let script = format!(
+        "ip() {{ echo '{answer}'; }}; peers=a own_address=192.0.2.1\n{}survey_addresses; echo $has_other_source",
+        include_str!("addresses.sh")
+    );
+    let expected = "address 192.0.2.1\ninterface eth0 192.0.2.1/24 deprecated\n\
+                    source 192.0.2.2 192.0.2.1\nsource 192.0.2.3 192.0.2.9\nyes\n";
+    assert_eq!(output_of(&script), expected);
+}
