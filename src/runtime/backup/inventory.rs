@@ -154,7 +154,7 @@ impl LocalBackup {
         }
 
         let can_remember = is_settled(stat);
-        // A read error can pass, so it is no verdict to remember.
+        // A read error may be temporary, so this verdict is not stored.
         let Ok(digest) = snapshot_file::digest(path) else { return true };
         let is_damaged = digest.as_ref() != Some(&metadata.sha256);
         if can_remember && let Err(error) = Metadata::store_verdict(path, ctime_ns, is_damaged) {

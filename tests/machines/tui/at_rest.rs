@@ -67,7 +67,7 @@ pub(crate) fn a_lab_at_rest_costs_its_machines_little(lab: &Lab) {
     );
 }
 
-/// Opens a shell on each node, which is no part of the rest.
+/// Opens a shell on each node beforehand, so that the measurement leaves out the logins.
 fn prepare_rest(setup: &mut Setup<'_>) {
     for node in [1, 2, 0] {
         setup.student.switch_to(node);
