@@ -6,8 +6,8 @@
 use super::{
     NodeContext,
     files::{
-        DURABLE, ExpectedFile, back_up_existing, temp_path, write_atomically, write_temp_file,
-        write_text, write_text_for_group,
+        DURABLE, ExpectedFile, back_up_existing, put_in_place_together, write_atomically,
+        write_temp_file, write_text, write_text_for_group,
     },
     private_keys,
 };
@@ -87,11 +87,7 @@ fn replace_pair(node: &NodeContext<'_>) -> Task {
         .include(DURABLE)
         .include(back_up_existing(CERT, node.facts))
         .include(back_up_existing(KEY, node.facts))
-        // Not `put_in_place`: no wait for the disk may come between the two renames.
-        .line(format!("flush {} {}", temp_path(CERT), temp_path(KEY)))
-        .line(format!("mv -f {} {CERT}", temp_path(CERT)))
-        .line(format!("mv -f {} {KEY}", temp_path(KEY)))
-        .line(format!("flush /etc/etcd {KEY_LEDGER}"));
+        .include(put_in_place_together(&[CERT, KEY], &[KEY_LEDGER]));
 
     Task::new(
         Step::Certificates,
@@ -126,7 +122,7 @@ fn private_file(step: Step, name: &str, path: &str, key: &LocalFile, facts: &Fac
         .include(write_temp_file(path, write))
         .include(DURABLE)
         .include(back_up_existing(path, facts))
-        .line(format!("put_in_place {} {path} {KEY_LEDGER}", temp_path(path)));
+        .include(put_in_place_together(&[path], &[KEY_LEDGER]));
     if facts.has_file(path) {
         // The dated copy has the old mode, which may be why the key is written again.
         change = change.line(format!("chmod o= {path}.[0-9]*"));

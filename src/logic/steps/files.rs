@@ -2,6 +2,8 @@
 
 use std::fmt::Display;
 
+use itertools::Itertools;
+
 use crate::{
     cluster::Digest,
     logic::{
@@ -90,6 +92,17 @@ pub(crate) fn write_atomically(
         .include(DURABLE)
         .include(back_up_existing(path, facts))
         .line(format!("put_in_place {} {path}", temp_path(path)))
+}
+
+/// Returns the commands that put the temporary files of `paths` in place, with no wait for the disk
+/// between the renames. The files share both waits, and those in `appended` share the second one.
+/// The commands need the shell functions of [`DURABLE`].
+pub(crate) fn put_in_place_together(paths: &[&str], appended: &[&str]) -> String {
+    let temps = paths.iter().map(|path| temp_path(path)).join(" ");
+    let renames = paths.iter().map(|path| format!("mv -fT {} {path}", temp_path(path))).join("\n");
+    let folders = paths.iter().filter_map(|path| Some(path.rsplit_once('/')?.0)).unique();
+    let changed = folders.chain(appended.iter().copied()).join(" ");
+    format!("fsync {temps}\n{renames}\nfsync {changed}\n")
 }
 
 /// Returns the commands that write the temporary file for `path`, and remove those of dead writers.

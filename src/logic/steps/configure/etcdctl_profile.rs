@@ -19,7 +19,8 @@ use crate::{
             NodeContext,
             configure::layout::{PROFILE, profile_is_managed},
             files::{
-                DURABLE, ExpectedFile, back_up_existing, temp_path, write_temp_file, write_text,
+                DURABLE, ExpectedFile, back_up_existing, put_in_place_together, temp_path,
+                write_temp_file, write_text,
             },
             install::tarball,
             private_keys,
@@ -108,7 +109,7 @@ pub fn task(node: &NodeContext<'_>) -> Task {
         .include(can_replace_wrapper())
         .include(include_str!("etcdctl_profile/probe.sh"));
 
-    let [new_profile, new_wrapper] = [PROFILE, WRAPPER].map(temp_path);
+    let new_profile = temp_path(PROFILE);
     let change = private_keys::begin_record()
         .line("set -e")
         .include(write_temp_file(PROFILE, |temp| write_text(&profile, temp, "0644")))
@@ -117,11 +118,7 @@ pub fn task(node: &NodeContext<'_>) -> Task {
         .include(can_replace_wrapper())
         .line(format!("can_replace_wrapper || {{ put_in_place {new_profile} {PROFILE}; exit; }}"))
         .include(write_temp_file(WRAPPER, |temp| write_text(&wrapper, temp, "0755")))
-        // Like `put_in_place`, but the two files share the waits for the disk.
-        .line(format!("fsync {new_profile} {new_wrapper}"))
-        .line(format!("mv -fT {new_profile} {PROFILE}"))
-        .line(format!("mv -fT {new_wrapper} {WRAPPER}"))
-        .line("fsync /etc/profile.d /usr/local/bin");
+        .include(put_in_place_together(&[PROFILE, WRAPPER], &[]));
 
     let title = "Set up etcdctl";
     Task::new(Step::Configure, task_name::ETCDCTL, title, probe.build(), change.build())

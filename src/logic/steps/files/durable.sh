@@ -12,6 +12,5 @@ flush() {
     find "$@" ! -type l -exec sync {} +
   fi
 }
-# put_in_place NEW TARGET [FILE]: a power cut leaves the whole old TARGET, or the new one once this has returned.
-# FILE shares the last wait for the disk.
-put_in_place() { flush "$1" && mv -fT "$1" "$2" && fsync "${2%/*}/" ${3:+"$3"}; }
+# put_in_place NEW TARGET: a power cut leaves the whole old TARGET, or the new one once this has returned.
+put_in_place() { flush "$1" && mv -fT "$1" "$2" && fsync "${2%/*}/"; }
