@@ -78,7 +78,7 @@ pub(crate) const CONNECT: &str = include_str!("survey/connect.sh");
 /// Defines the shell function `tls_progress`.
 pub(crate) const TLS_PROGRESS: &str = include_str!("survey/tls_progress.sh");
 
-/// Defines the shell function `await_crash`.
+/// Defines the shell function `await_crash`, which needs [`PROCESS_AGE`].
 const AWAIT_CRASH: &str = include_str!("survey/await_crash.sh");
 
 /// Defines the shell function `await_restart`.
@@ -138,6 +138,7 @@ fn build(name: &str, address: &str, peers: &[String], data_dir: &str) -> Script 
         .var("defaults", settings::DEFAULTS_PREFIX)
         .var("unit_header", layout::UNIT_HEADER)
         .var("tools", [tools::ALWAYS, tools::FOR_RELEASES].concat().join(" "))
+        .include(PROCESS_AGE)
         .include(AWAIT_CRASH)
         .include(AWAIT_RESTART)
         .include(firewall::READ_FIREWALL)

@@ -21,7 +21,7 @@ use crate::{
             task_name,
         },
         survey::{
-            Answer, RUNS_AS_ROOT,
+            Answer,
             records::{FileVersion, ReplacedValue},
             settings::READ_SETTINGS,
         },
@@ -131,11 +131,11 @@ pub struct NodeHistory {
 }
 
 impl NodeHistory {
+    /// Needs the shell function `runs_as_root`.
     pub fn script() -> ScriptBuilder {
         Script::builder()
             .var("state", STATE_DIR)
             .var("public", APPLIED_RECORD)
-            .include(RUNS_AS_ROOT)
             .include(include_str!("applied/history.sh"))
     }
 
@@ -184,7 +184,7 @@ mod tests {
                     &dir.join(Path::new(path).file_name().unwrap()).to_string_lossy(),
                 )
             });
-        let text = text.replace(RUNS_AS_ROOT, "runs_as_root() { false; }\n");
+        let text = format!("runs_as_root() {{ false; }}\n{text}");
         let output = node_shell().args(["-c", &text]).output().unwrap();
         (output.status.success(), String::from_utf8(output.stdout).unwrap())
     }

@@ -4,9 +4,5 @@ await_crash() (
   pid=$(systemctl show etcd -p MainPID,NRestarts,ActiveState | awk -F = '{ unit[$1] = $2 }
     END { if (unit["NRestarts"] && unit["MainPID"] && unit["ActiveState"] == "activating") print unit["MainPID"] }' |
     grep .) || exit 1
-  # Start times are in hundredths of a second.
-  while awk '{ sub(/.*\) /, ""); start[NR] = $20 } END { exit NR != 2 || start[2] - start[1] >= 500 }' \
-    "/proc/$pid/stat" /proc/self/stat 2>/dev/null; do
-    sleep 0.1
-  done
+  while age=$(age_in_ticks "$pid") && [ "$age" -lt 500 ]; do sleep 0.1; done
 )

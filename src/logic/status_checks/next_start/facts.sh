@@ -94,7 +94,7 @@ describe_paths() {
   for path; do
     if [ -e "$path" ] || [ "$path" = "$started_link" ]; then continue; fi
     # A path behind a folder that this user cannot enter is not known to be missing.
-    if [ -n "$is_root" ]; then at=/; else at=$(realpath -m "$path"); fi
+    if runs_as_root; then at=/; else at=$(realpath -m "$path"); fi
     until [ -e "$at" ]; do at=${at%/*} && at=${at:-/}; done
     if [ -x "$at" ] || [ ! -d "$at" ]; then say missing "$path"; fi
   done
@@ -103,7 +103,7 @@ describe_paths() {
 # describe_access PATH…: root asks the kernel, also about $data_paths. The shell's own test does that, while uutils
 # reads only the mode.
 describe_access() {
-  if [ -n "$is_root" ]; then
+  if runs_as_root; then
     # shellcheck disable=SC2016,SC2086 # the inner shell expands them; one path on each line
     as_etcd sh -c 'for path; do
       rights=:
@@ -170,9 +170,8 @@ describe_data() {
   cd / || exit 0
   describe_unit || exit 0
   describe_settings
-  has_account='' is_root='' data_paths=''
+  has_account='' data_paths=''
   ! describe_account || has_account=yes
-  ! runs_as_root || is_root=yes
 
   # Every word that looks like a path, and the folders above it.
   # shellcheck disable=SC2046 # one path on each line
@@ -186,7 +185,7 @@ describe_data() {
   # shellcheck disable=SC2086 # one path on each line
   say text "$(grep -sIH . $compared_files)"
 
-  if [ -r "/proc/$pid/environ" ] && [ -n "$is_root" ]; then
+  if [ -r "/proc/$pid/environ" ] && runs_as_root; then
     describe_program
     describe_data
   fi

@@ -14,6 +14,7 @@ use crate::{
     logic::{
         findings::{Diagnosis, Key, found, journal, values},
         script::Script,
+        survey::PROCESS_AGE,
     },
 };
 
@@ -47,7 +48,11 @@ const MAX_QUOTED_CHARS: usize = 200;
 
 /// Returns the script whose output [`NodeOverload::parse`] reads.
 pub fn script(active_pid: Option<u32>) -> Script {
-    Script::builder().args(active_pid).include(include_str!("strain.sh")).build()
+    Script::builder()
+        .args(active_pid)
+        .include(PROCESS_AGE)
+        .include(include_str!("strain.sh"))
+        .build()
 }
 
 /// What a member's metrics have counted since etcd started.

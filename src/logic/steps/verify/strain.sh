@@ -12,16 +12,13 @@ for resource in ${group:+cpu io}; do
     read -r _ line <"$root/$group/$resource.pressure" && echo "$resource $line"
   done 2>/dev/null
 done
+! ticks=$(age_in_ticks "$pid") || echo "uptime $((ticks / 100))"
 now=$(date +%s)
 timeout 2 journalctl --boot "_PID=$pid" --since "@$((now - 300))" --quiet --no-pager --no-hostname -o short-unix |
   awk -v now="$now" '
-    FILENAME ~ /stat$/ { sub(/.*\) /, ""); start[++starts] = $20; next }
     /slow fdatasync|sync duration of|heartbeat on time|i\/o timeout|Client.Timeout/ {
       age = now - int($1)
       sub(/^[^ ]* [^ ]* /, "")
       last[n++ % 100] = (age > 0 ? age : 0) " " substr($0, 1, 1000)
     }
-    END {
-      if (starts == 2) print "uptime", int((start[2] - start[1]) / 100)
-      for (i = n > 100 ? n - 100 : 0; i < n; i++) print "log", last[i % 100]
-    }' "/proc/$pid/stat" /proc/self/stat -
+    END { for (i = n > 100 ? n - 100 : 0; i < n; i++) print "log", last[i % 100] }'

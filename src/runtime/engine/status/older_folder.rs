@@ -12,9 +12,11 @@ use crate::{
     cluster::{Member, MemberName},
     logic::{
         reconcile::folder_age::FolderVersion,
+        script::Script,
         status::{Reach, Status},
         status_checks::{members, records::Records},
         steps::applied::NodeHistory,
+        survey::RUNS_AS_ROOT,
     },
 };
 
@@ -33,7 +35,7 @@ impl StatusReader {
         members: impl Iterator<Item = &'a Member>,
         folder: &FolderVersion,
     ) -> BTreeMap<MemberName, NodeHistory> {
-        let script = NodeHistory::script().build();
+        let script = Script::builder().include(RUNS_AS_ROOT).include(NodeHistory::script()).build();
         let read = |member: &Member| {
             let public = without_root::read(self.connector.as_deref()?, member, &script);
             let public = public.map(|output| NodeHistory::parse(&output));
