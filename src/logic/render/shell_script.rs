@@ -26,7 +26,8 @@ use crate::{
 };
 
 const WORKSTATION: &str = include_str!("shell_script/workstation.sh");
-const FRAME: &str = include_str!("shell_script/frame.sh");
+const FRAME: &str =
+    concat!(include_str!("../script/clean_environment.sh"), include_str!("shell_script/frame.sh"));
 const RUN_STEPS: &str = include_str!("shell_script/run.sh");
 
 /// Renders the script that sets up the cluster in `file`, which may have a `jump` host.

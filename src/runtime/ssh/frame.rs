@@ -12,25 +12,17 @@ use zeroize::Zeroizing;
 /// The script becomes a function body. A shell parses the whole function before running it, so a
 /// script truncated in transfer does nothing.
 ///
-/// Without `secure_path`, sudo keeps the user's `PATH`, which may lack root's programs. They are added
-/// only once, because Linux starts no program with a variable over 128 KiB. From Ubuntu 24.04 on,
-/// needrestart would restart other services after each call of apt.
-///
-/// A shell's first script drops the node's own variables for etcd, systemctl and grep. A proxy stays
-/// for downloads only: Go's programs, such as etcdctl, read `NO_PROXY` first, while apt, curl and wget
-/// read `no_proxy`.
-pub const PROLOGUE: &str = "\
-set -u; export LC_ALL=C NEEDRESTART_SUSPEND=1; umask 077
-[ -n \"${is_clean-}\" ] || {
-  export PATH=\"${PATH:+$PATH:}/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\"
-  unset POSIXLY_CORRECT $(set -f; for word in $(export -p); do
-    case ${word%%=*} in *[!A-Z0-9_]*) ;; ETCD* | SYSTEMD_* | GREP_*) echo \"${word%%=*}\" ;; esac
-  done)
-  export no_proxy=\"${no_proxy:-${NO_PROXY:-invalid}}\" NO_PROXY='*'; is_clean=yes
-}
-printf '\\036MARK begin\\n'; printf '\\036MARK begin\\n' >&2
-run() { :
-";
+/// Only a shell's first script cleans the environment, because `PATH` would grow with each one, and
+/// Linux starts no program with a variable over 128 KiB. From Ubuntu 24.04 on, needrestart would
+/// restart other services after each call of apt.
+pub const PROLOGUE: &str = concat!(
+    "set -u; export LC_ALL=C NEEDRESTART_SUSPEND=1; umask 077\n",
+    "if [ -z \"${is_clean-}\" ]; then\n",
+    include_str!("../../logic/script/clean_environment.sh"),
+    "is_clean=yes; fi\n",
+    "printf '\\036MARK begin\\n'; printf '\\036MARK begin\\n' >&2\n",
+    "run() { :\n",
+);
 
 /// Follows the script, and runs it in a subshell that cannot read the next script from stdin.
 pub const EPILOGUE: &str = "

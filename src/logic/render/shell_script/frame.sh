@@ -1,12 +1,5 @@
 set -u
 export LC_ALL=C NEEDRESTART_SUSPEND=1
-export PATH="${PATH:+$PATH:}/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-# shellcheck disable=SC2046 # each name is a word
-unset POSIXLY_CORRECT $(set -f; for word in $(export -p); do
-  case ${word%%=*} in *[!A-Z0-9_]*) ;; ETCD* | SYSTEMD_* | GREP_*) echo "${word%%=*}" ;; esac
-done)
-# A proxy is only for downloads: etcdctl reads NO_PROXY first, and apt, curl and wget read no_proxy.
-export no_proxy="${no_proxy:-${NO_PROXY:-invalid}}" NO_PROXY='*'
 umask 077
 report() { printf '%-14s %-24s %s\n' "$node" "$1" "$2"; }
 fail() {
