@@ -21,6 +21,7 @@ use crate::{
             shown_chapters, write_output,
         },
     },
+    base::units,
     cli::{
         args::GlobalArgs,
         error::usage_error,
@@ -260,7 +261,7 @@ pub(super) fn write_and_announce(
 ) -> Result<Exit> {
     write_output(out, bytes, force)?;
     if !global.quiet {
-        let message = format!("{}: {} kB\n", out.display(), bytes.len().div_ceil(1000));
+        let message = format!("{}: {}\n", out.display(), units::bytes(bytes.len() as u64));
         stream::stderr().write_all(message.as_bytes())?;
     }
     Ok(Exit::Success)

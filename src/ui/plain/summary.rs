@@ -231,7 +231,7 @@ fn cluster_facts(state: &RunView) -> Vec<String> {
     facts.push(format!("etcd {versions}"));
 
     if let Some(bytes) = answered.iter().map(|m| m.db_bytes).max() {
-        facts.push(format!("database {} kB", bytes / 1000));
+        facts.push(format!("database {}", units::bytes(bytes)));
     }
     if let Some(us) = answered.iter().map(|m| m.took_us).max() {
         facts.push(format!("slowest response {} ms", us.div_ceil(1000)));
