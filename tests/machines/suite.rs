@@ -597,7 +597,7 @@ fn health() -> Vec<Test> {
 fn baseline() -> Vec<Test> {
     let Some(program) = super::setup::baseline::program() else { return Vec::new() };
     let mut tests = tests! { setup:
-        baseline::up_takes_at_most_a_tenth_longer => installed(5).benchmark(),
+        baseline::a_second_up_takes_at_most_a_tenth_longer => installed(5).benchmark(),
         baseline::check_and_status_take_at_most_a_tenth_longer => installed(3).benchmark(),
         baseline::backup_and_restart_take_at_most_a_tenth_longer => installed(3).benchmark(),
         baseline::its_cluster_needs_no_restart_and_gets_no_new_rule_or_port => with_ufw(3),

@@ -47,20 +47,20 @@ fn median_seconds(mut times: Vec<Duration>) -> f64 {
     times[times.len() / 2].as_secs_f64()
 }
 
-pub(crate) fn up_takes_at_most_a_tenth_longer(lab: &Lab) {
+/// `benches/bootstrap` compares the first `up`.
+pub(crate) fn a_second_up_takes_at_most_a_tenth_longer(lab: &Lab) {
     let programs = [program().expect("a baseline"), lab::program()];
-    let (mut first, mut repeated) = ([vec![], vec![]], [vec![], vec![]]);
+    let mut times = [vec![], vec![]];
     for _ in 0..ROUNDS {
-        for (index, program) in programs.iter().enumerate() {
-            first[index].push(timed_up(lab, program));
-            repeated[index].extend((0..REPEATS).map(|_| timed_up(lab, program)));
+        for (times, program) in times.iter_mut().zip(&programs) {
+            // Each program has nothing to do only on a cluster with its own defaults.
+            timed_up(lab, program);
+            times.extend((0..REPEATS).map(|_| timed_up(lab, program)));
             lab.reset(false);
         }
     }
-    for (name, times) in [("first up", first), ("up with nothing to do", repeated)] {
-        let [old, new] = times.map(median_seconds);
-        compare(name, old, new);
-    }
+    let [old, new] = times.map(median_seconds);
+    compare("up with nothing to do", old, new);
 }
 
 /// The median time of each program with its command. They take turns.
