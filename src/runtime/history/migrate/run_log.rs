@@ -3,6 +3,7 @@
 //! A line of format 1 has an `event`, and sometimes a `detail` with more facts. A fact without an
 //! event of its own is the detail of an `unknown` event.
 
+mod after_command;
 mod finding;
 mod member;
 #[cfg(test)]
@@ -12,6 +13,7 @@ mod undetailed;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use self::after_command::AfterCommands;
 use super::draft;
 use crate::{
     cluster::MemberName,
@@ -32,6 +34,7 @@ struct OldRun {
     has_changes: bool,
     /// Set if the run was logged without any details.
     undetailed: Option<undetailed::Run>,
+    after_commands: AfterCommands,
 }
 
 #[derive(Deserialize)]
@@ -88,10 +91,14 @@ fn until_quote(bytes: &[u8]) -> Option<&str> {
 impl OldRun {
     fn new(OldRecord { event, detail, .. }: &OldRecord) -> Self {
         let undetailed = detail.is_null().then(|| undetailed::Run::new(event));
-        Self { members: member_names(event), has_changes: false, undetailed }
+        Self { members: member_names(event), undetailed, ..Self::default() }
     }
 
-    fn convert(&mut self, OldRecord { ms, event, mut detail }: OldRecord) -> Option<Vec<Record>> {
+    fn convert(&mut self, old: OldRecord) -> Option<Vec<Record>> {
+        let OldRecord { ms, mut event, mut detail } = old;
+        self.after_commands.hide(&mut detail);
+        self.after_commands.hide(&mut event);
+
         let mut events = Vec::new();
         if let Some(run) = &mut self.undetailed
             && detail.is_null()

@@ -23,6 +23,24 @@ fn todays_format_is_read_as_it_is_written() {
 }
 
 #[test]
+fn promise_6_an_old_log_is_read_without_the_command_in_after() {
+    let log = include_str!("../../../../../tests/fixtures/0.9/operator/after.ndjson");
+    let records = parse_log(log);
+    assert!(records.iter().all(|record| record.event != Event::Unknown));
+    let read = serde_json::to_string(&records).unwrap();
+    for part in ["hunter2", "hunter3", "hunter4"] {
+        assert!(log.contains(part) && !read.contains(part), "{part}");
+    }
+    for rest in [r"`after` runs `…`\n\nRestarts of", r"\nafter=…\nledger=/var/lib/"] {
+        assert!(read.contains(rest), "{rest}");
+    }
+
+    // A script from before the ledger.
+    let read = serde_json::to_string(&parse_log(RESTORE)).unwrap();
+    assert!(read.contains(r"\nafter=…\ndata=/var/lib/etcd"));
+}
+
+#[test]
 fn only_an_old_log_gets_a_transition_from_a_tasks_name() {
     let started = json!({ "is": "task_started", "node": "n1", "task": "configure.stop-old" });
     let line = json!({ "ms": 1, "event": started });
