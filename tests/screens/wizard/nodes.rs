@@ -379,6 +379,16 @@ fn the_page_shows_choices_limits_and_refusals() {
 }
 
 #[test]
+fn a_field_stops_growing_when_a_long_paste_arrives_as_keys() {
+    let mut model = pasted(&"y".repeat(4095));
+    press(&mut model, "z");
+    assert_shows(&model, "yyyz");
+    press(&mut model, "abc");
+    assert_shows(&model, "yyyz ");
+    assert_shows(&model, "The text is cut off: a field takes 4096 characters.");
+}
+
+#[test]
 fn a_field_refuses_a_very_long_paste() {
     for text in ["[".repeat(60_000), "a ".repeat(30_000), "[".repeat(4097)] {
         let mut model = pasted(&text);

@@ -37,10 +37,10 @@ enum Content {
 
 impl Field {
     /// As long as the longest path. Each character is an edit, whose cost grows with the text.
-    pub(crate) const MAX_PASTE_CHARS: usize = 4096;
+    pub(crate) const MAX_CHARS: usize = 4096;
 
     pub(crate) fn takes_paste(text: &str) -> bool {
-        text.chars().count() <= Self::MAX_PASTE_CHARS
+        text.chars().count() <= Self::MAX_CHARS
     }
 
     /// A field with the user's own text. Typing adds to it.
@@ -136,6 +136,13 @@ impl Field {
         self.is_suggestion = false;
         self.is_leftover = false;
 
+        // Some terminals send a paste as keys.
+        if matches!(request, InputRequest::InsertChar(_)) && self.is_full() {
+            self.error =
+                Some(format!("The text is cut off: a field takes {} characters.", Self::MAX_CHARS));
+            return false;
+        }
+
         let (request, count) = match request {
             DELETE_TO_SPACE => (InputRequest::DeletePrevChar, self.chars_back_to_space()),
             InputRequest::DeleteNextWord => {
@@ -177,6 +184,10 @@ impl Field {
     pub(crate) fn finish(&mut self, error: Option<String>) {
         self.has_new_input = false;
         self.error = error;
+    }
+
+    fn is_full(&self) -> bool {
+        self.input.value().chars().count() >= Self::MAX_CHARS
     }
 
     fn chars_back_to_space(&self) -> usize {

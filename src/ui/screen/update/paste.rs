@@ -38,7 +38,7 @@ pub(super) fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
         model.notice = Some(format!(
             "Nothing pasted: the text has {} characters, and a field takes {}.",
             text.chars().count(),
-            Field::MAX_PASTE_CHARS
+            Field::MAX_CHARS
         ));
         return Vec::new();
     }

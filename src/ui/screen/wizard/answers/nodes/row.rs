@@ -90,6 +90,11 @@ impl Row {
         self.typed() != self.entry
     }
 
+    /// Why a field has refused a key.
+    pub(crate) fn typing_error(&self) -> Option<&String> {
+        [&self.line, &self.name, &self.address].into_iter().find_map(|field| field.error.as_ref())
+    }
+
     pub fn field(&self, part: Part) -> &Field {
         match part {
             Part::Line => &self.line,

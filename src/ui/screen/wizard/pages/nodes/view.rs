@@ -102,9 +102,15 @@ fn shown_error(answers: &Answers, selected: Option<&Row>) -> Option<(RowId, Stri
     let mistake = |row: &Row| Some((row.id, state.problem(row)?.message));
     let failure = |row: &Row| Some((row.id, format!("{}.", state.connect_error(row)?)));
     let rows = || state.rows().iter().filter(|row| !row.is_edited());
+    let of_selected = |row: &Row| {
+        if row.is_edited() {
+            Some((row.id, row.typing_error()?.clone()))
+        } else {
+            mistake(row).or_else(|| failure(row))
+        }
+    };
     selected
-        .filter(|row| !row.is_edited())
-        .and_then(|row| mistake(row).or_else(|| failure(row)))
+        .and_then(of_selected)
         .or_else(|| rows().find_map(mistake))
         .or_else(|| rows().find_map(failure))
 }
