@@ -200,9 +200,14 @@ impl Status {
     }
 
     /// For each member that is not up and has no cause yet, uses the finding about its slow machine
-    /// as the cause.
+    /// as the cause. A member that is cut off would not serve on a fast machine either.
     pub(crate) fn add_slow_machines(&mut self, findings: &[Diagnosis]) {
-        for member in self.members.iter_mut().filter(|m| !m.is_up() && m.cause.is_none()) {
+        let is_unexplained = |member: &&mut MemberStatus| {
+            !member.is_up()
+                && member.cause.is_none()
+                && !member.response.as_ref().is_ok_and(links::is_cut_off)
+        };
+        for member in self.members.iter_mut().filter(is_unexplained) {
             let finding = findings.iter().find(|finding| {
                 finding.node.as_ref().is_some_and(|node| node.as_str() == member.name)
             });
@@ -707,14 +712,18 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_member_on_a_slow_machine_is_not_called_cut_off() {
-        let mut status = status(&[Ok(true), Ok(true), Ok(false)]);
-        status.add_slow_machines(&[found(
-            Key::DISK_STALLS,
-            Some(&"n3".parse().unwrap()),
-            values!(),
-        )]);
-        assert!(status.headline().starts_with("n3 is too slow."), "{}", status.headline());
+    fn a_member_on_a_slow_machine_is_called_cut_off_only_without_its_peers() {
+        for (peers, expected) in [
+            (None, "n3 is too slow."),
+            (Some([MemberId(1)].into()), "n3 is too slow."),
+            (Some(BTreeSet::new()), "n3 cannot reach the others."),
+        ] {
+            let mut status = status(&[Ok(true), Ok(true), Ok(false)]);
+            status.members[2].response.as_mut().unwrap().peers = peers;
+            let slow = found(Key::DISK_STALLS, Some(&"n3".parse().unwrap()), values!());
+            status.add_slow_machines(&[slow]);
+            assert!(status.headline().starts_with(expected), "{}", status.headline());
+        }
     }
 
     #[test]

@@ -27,6 +27,12 @@ fn is_cut(one: &MemberAnswer, other: &MemberAnswer) -> bool {
     lacks(one, other.id) && lacks(other, one.id)
 }
 
+/// Whether the member reports too few active peers for a quorum.
+pub(super) fn is_cut_off(seen: &MemberAnswer) -> bool {
+    let voters = seen.members.iter().filter(|member| !member.learner).count();
+    seen.peers.as_ref().is_some_and(|peers| peers.len() + 1 < quorum(voters))
+}
+
 impl Status {
     /// The broken links between members that are up.
     pub fn cut_links(&self) -> BTreeSet<Link> {
