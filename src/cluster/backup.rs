@@ -90,6 +90,15 @@ pub struct BackupPolicy {
     pub after: Option<AfterCommand>,
 }
 
+impl BackupPolicy {
+    /// For example, `daily, keep 7 and one a day in /var/backups/etcd`.
+    pub(crate) fn summary(&self) -> String {
+        let Self { schedule, keep, keeps_week, dir, .. } = self;
+        let week = if *keeps_week { " and one a day" } else { "" };
+        format!("{schedule}, keep {keep}{week} in {dir}")
+    }
+}
+
 impl Default for BackupPolicy {
     fn default() -> Self {
         Self {

@@ -15,6 +15,7 @@ use crate::{
         script::{Step, TaskId, task_name},
         steps::{
             ExistingCluster, NodeInputs, Role, SurveyedNode,
+            backup::schedule,
             configure::{client_address, env_file},
         },
         survey::{
@@ -238,9 +239,7 @@ fn backup_timer(
     old: Option<&InstalledSchedule>,
     new: Option<&InstalledSchedule>,
 ) -> Vec<Difference> {
-    let summary = |timer: &InstalledSchedule| {
-        format!("{}, keep {} in {}", timer.schedule, timer.keep, timer.dir)
-    };
+    let summary = |timer| schedule::policy_of(timer).summary();
     let mut all = vec![Difference::new(Subject::BackupTimer, old.map(summary), new.map(summary))];
     if let Some(new) = new {
         let subject = Subject::BackupSetting { key: "after".to_owned() };

@@ -5,7 +5,7 @@ fi
 [ "$(systemctl show quorate-backup.timer -p ActiveState,UnitFileState,NeedDaemonReload |
   grep -cE '=(active|enabled|no)$')" = 3 ] || { echo 'the backup timer should be running'; exit 1; }
 if [ "$(cat "$@" 2>/dev/null | sha256sum)" != "$sha256  -" ]; then
-  echo "the timer's script is older than this quorate or the cluster file ($policy)"
+  echo "the backup timer needs a new script ($policy)"
   # The script of 0.9.0 or earlier still works.
   [ -z "$has_policy" ] || [ ! -e "$1" ] || grep -q '^after_file=' "$1" || exit "$outdated"
   exit 1

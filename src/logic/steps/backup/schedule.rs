@@ -98,7 +98,7 @@ fn install_after(node: &NodeContext<'_>, policy: &BackupPolicy, how: Delivery) -
 }
 
 pub(crate) fn install(node: &NodeContext<'_>, policy: &BackupPolicy, how: Delivery) -> Task {
-    let BackupPolicy { schedule, keep, dir, .. } = policy;
+    let schedule = &policy.schedule;
     let is_fallback = node.facts.obstacles.restrictions.has_read_only_local;
     let (path, unused) = if is_fallback {
         (FALLBACK_BACKUP_SCRIPT, BACKUP_SCRIPT)
@@ -119,7 +119,7 @@ pub(crate) fn install(node: &NodeContext<'_>, policy: &BackupPolicy, how: Delive
         .var("after_sha256", policy.after.as_ref().map_or(Digest::of(b""), AfterCommand::digest))
         .flag("has_policy", has_policy(node, policy))
         .var("outdated", OUTDATED)
-        .var("policy", format!("{schedule}, keep {keep} in {dir}"))
+        .var("policy", policy.summary())
         .args([path, SERVICE, TIMER])
         .include(include_str!("probe_schedule.sh"));
 
