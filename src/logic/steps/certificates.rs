@@ -6,8 +6,8 @@
 use super::{
     NodeContext,
     files::{
-        DURABLE, ExpectedFile, back_up_existing, put_in_place_together, write_atomically,
-        write_temp_file, write_text, write_text_for_group,
+        ExpectedFile, prepare_replacing, put_in_place_together, write_atomically, write_temp_file,
+        write_text, write_text_for_group,
     },
     private_keys,
 };
@@ -79,14 +79,13 @@ fn replace_pair(node: &NodeContext<'_>) -> Task {
     let key = ExpectedFile::private(KEY, &node.files.key.digest);
 
     let key_line = format!("{}\n", node.files.key.placeholder());
-    let change = Script::builder()
-        .line("set -e")
+    let write = Script::builder()
         .include(private_keys::record(&node.files.key, KEY))
         .include(write_temp_file(CERT, |temp| write_text(&node.files.cert, temp, "0644")))
-        .include(write_temp_file(KEY, |temp| write_text_for_group(&key_line, temp, "etcd", "0640")))
-        .include(DURABLE)
-        .include(back_up_existing(CERT, node.facts))
-        .include(back_up_existing(KEY, node.facts))
+        .include(write_temp_file(KEY, |temp| {
+            write_text_for_group(&key_line, temp, "etcd", "0640")
+        }));
+    let change = prepare_replacing(&[CERT, KEY], node.facts, write)
         .include(put_in_place_together(&[CERT, KEY], &[KEY_LEDGER]));
 
     Task::new(
@@ -117,11 +116,7 @@ fn private_file(step: Step, name: &str, path: &str, key: &LocalFile, facts: &Fac
             .include(private_keys::record(key, path))
             .include(write_text(&line, temp, "0600"))
     };
-    let mut change = Script::builder()
-        .line("set -e")
-        .include(write_temp_file(path, write))
-        .include(DURABLE)
-        .include(back_up_existing(path, facts))
+    let mut change = prepare_replacing(&[path], facts, write_temp_file(path, write))
         .include(put_in_place_together(&[path], &[KEY_LEDGER]));
     if facts.has_file(path) {
         // The dated copy has the old mode, which may be why the key is written again.

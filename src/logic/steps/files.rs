@@ -86,12 +86,19 @@ pub(crate) fn write_atomically(
     facts: &Facts,
     create: impl FnOnce(&str) -> ScriptBuilder,
 ) -> ScriptBuilder {
-    Script::builder()
-        .line("set -e")
-        .include(write_temp_file(path, create))
-        .include(DURABLE)
-        .include(back_up_existing(path, facts))
+    prepare_replacing(&[path], facts, write_temp_file(path, create))
         .line(format!("put_in_place {} {path}", temp_path(path)))
+}
+
+/// Begins a script that replaces `paths`: `write` creates their temporary files, and the old files
+/// get dated copies. The shell functions of [`DURABLE`] are defined afterwards.
+pub(crate) fn prepare_replacing(
+    paths: &[&str],
+    facts: &Facts,
+    write: ScriptBuilder,
+) -> ScriptBuilder {
+    let script = Script::builder().line("set -e").include(write).include(DURABLE);
+    paths.iter().fold(script, |script, path| script.include(back_up_existing(path, facts)))
 }
 
 /// Returns the commands that put the temporary files of `paths` in place, with no wait for the disk
