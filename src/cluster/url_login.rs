@@ -14,8 +14,8 @@ use super::{Secret, secret_setting};
 /// The file beside the cluster file that has the logins of mirrors.
 pub(crate) const LOGIN_FILE: &str = "mirror-login";
 
-/// Replaces a login wherever a URL is shown.
-const HIDDEN: &str = "…";
+/// Replaces a login wherever a URL is shown, and other text that can have a password.
+pub(crate) const HIDDEN: &str = "…";
 const SCHEME_END: &str = "://";
 /// At one of these, a downloader would take a part of the password for the host, and name it in its error.
 const DELIMITERS: &AsciiSet = &AsciiSet::EMPTY.add(b'@').add(b'/').add(b'?').add(b'[').add(b']');

@@ -7,8 +7,8 @@ use std::{
 
 use itertools::Itertools;
 
-use super::redact::{HIDDEN, directive, variable};
-use crate::cluster::{Cluster, Member};
+use super::redact::{directive, variable};
+use crate::cluster::{Cluster, Member, url_login::HIDDEN};
 
 const PERMISSIONS: &str = "owner and mode ";
 /// The source of a difference in the firewall's rules.

@@ -2,9 +2,8 @@
 
 use itertools::Itertools;
 
-use crate::cluster::url_login;
+use crate::cluster::url_login::{self, HIDDEN};
 
-pub(super) const HIDDEN: &str = "…";
 const GO_SETTINGS: [&str; 4] = ["GOMAXPROCS", "GOMEMLIMIT", "GOGC", "GODEBUG"];
 
 /// Keeps the values of etcd's settings, Go's settings and proxies. Any other may be a secret.

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-const HIDDEN: &str = "…";
+use crate::cluster::url_login::HIDDEN;
+
 /// Precedes the command in the timer's script.
 const SCRIPT_VARIABLE: &str = "_scheduled.db\nafter=";
 /// The variable after the command. Scripts without a ledger continue with `data`.
