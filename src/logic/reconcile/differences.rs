@@ -15,7 +15,6 @@ use crate::{
         script::{Step, TaskId, task_name},
         steps::{
             ExistingCluster, NodeInputs, Role, SurveyedNode,
-            backup::schedule,
             configure::{client_address, env_file},
         },
         survey::{
@@ -221,25 +220,17 @@ fn is_implied_setting(key: &str, member: &Member, facts: &Facts, inputs: &NodeIn
 }
 
 fn backups(node: &MemberName, facts: &Facts, inputs: &NodeInputs) -> Vec<Difference> {
-    let wanted = inputs.backup.policy.as_ref().map(|policy| {
-        let BackupPolicy { schedule, keep, keeps_week, dir, after } = policy.clone();
-        InstalledSchedule { schedule, keep, keeps_week, dir, after, prunable: 0 }
-    });
-
-    let mut all = match (&facts.backup_schedule, &wanted) {
+    let mut all = match (&facts.backup_schedule, &inputs.backup.policy) {
         (Some(old), Some(new)) => backup_settings(node, old, new),
-        (old, new) => backup_timer(old.as_ref(), new.as_ref()),
+        (old, new) => backup_timer(old.as_ref().map(|timer| &timer.policy), new.as_ref()),
     };
     all.retain(|difference| difference.old != difference.new);
     all
 }
 
 /// The old and new values of a backup timer that is added or removed.
-fn backup_timer(
-    old: Option<&InstalledSchedule>,
-    new: Option<&InstalledSchedule>,
-) -> Vec<Difference> {
-    let summary = |timer| schedule::policy_of(timer).summary();
+fn backup_timer(old: Option<&BackupPolicy>, new: Option<&BackupPolicy>) -> Vec<Difference> {
+    let summary = BackupPolicy::summary;
     let mut all = vec![Difference::new(Subject::BackupTimer, old.map(summary), new.map(summary))];
     if let Some(new) = new {
         let subject = Subject::BackupSetting { key: "after".to_owned() };
@@ -251,15 +242,16 @@ fn backup_timer(
 /// The old and new values of a backup timer that stays.
 fn backup_settings(
     node: &MemberName,
-    old: &InstalledSchedule,
-    new: &InstalledSchedule,
+    installed: &InstalledSchedule,
+    new: &BackupPolicy,
 ) -> Vec<Difference> {
-    let setting = |key: &str, value: fn(&InstalledSchedule) -> Option<String>| {
+    let old = &installed.policy;
+    let setting = |key: &str, value: fn(&BackupPolicy) -> Option<String>| {
         Difference::new(Subject::BackupSetting { key: key.to_owned() }, value(old), value(new))
     };
 
     let mut keep = setting("keep", |timer| Some(timer.keep.to_string()));
-    let deleted = (old.prunable + 1).saturating_sub(new.keep);
+    let deleted = (installed.prunable + 1).saturating_sub(new.keep);
     let drops_week = old.keeps_week && !new.keeps_week;
     if drops_week && old.keep == new.keep {
         keep.old = Some(format!("{} and one a day", old.keep));

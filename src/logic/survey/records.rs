@@ -6,7 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     cluster::{
-        Address, ClusterId, Digest, Member, MemberId, MemberName, Token, backup::AfterCommand,
+        Address, ClusterId, Digest, Member, MemberId, MemberName, Token,
+        backup::{AfterCommand, BackupPolicy},
     },
     logic::script::{
         Script,
@@ -191,11 +192,7 @@ pub(crate) const COPY_ARGUMENT: &str = " \"$backup_copy\"";
 /// The backup policy in the timer's script on a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InstalledSchedule {
-    pub schedule: String,
-    pub keep: u32,
-    pub keeps_week: bool,
-    pub dir: String,
-    pub after: Option<AfterCommand>,
+    pub policy: BackupPolicy,
     /// How many of the existing backups retention may delete. The next backup leaves `keep - 1`.
     pub prunable: u32,
 }
@@ -211,14 +208,14 @@ impl InstalledSchedule {
             Some(command) => command.strip_suffix(COPY_ARGUMENT).unwrap_or(command),
             None => after_file,
         };
-        Some(Self {
+        let policy = BackupPolicy {
             schedule: value("schedule=")?.to_owned(),
             keep: value("keep=")?.parse().ok()?,
             keeps_week: value("keeps_week=") == Some("yes"),
             dir: value("prefix=")?.rsplit_once('/')?.0.to_owned(),
             after: AfterCommand::new(after),
-            prunable,
-        })
+        };
+        Some(Self { policy, prunable })
     }
 }
 
@@ -236,14 +233,14 @@ mod tests {
                  prefix=/srv/etcd/c_n1_\nfile=/srv/etcd/c_n1_{TIMESTAMP}_scheduled.db\nafter={}\n",
                 quote(after.unwrap_or(":"))
             );
-            let expected = InstalledSchedule {
+            let policy = BackupPolicy {
                 schedule: "Mon 03:30".to_owned(),
                 keep: 30,
                 keeps_week: false,
                 dir: "/srv/etcd".to_owned(),
                 after: after.and_then(AfterCommand::new),
-                prunable: 12,
             };
+            let expected = InstalledSchedule { policy, prunable: 12 };
             assert_eq!(InstalledSchedule::parse(&header, "", 12), Some(expected));
         }
     }

@@ -22,7 +22,7 @@ use crate::{
     logic::{
         reconcile::handover,
         script::layout::{ROOT_USER_CERT, ROOT_USER_KEY},
-        steps::{backup::schedule, configure::client_address},
+        steps::configure::client_address,
         survey::{Facts, settings},
     },
     pki::{client::Client, root_user},
@@ -240,7 +240,7 @@ impl Discovery {
     fn set_schedule(&mut self, all_facts: &[&Facts]) {
         let timers = all_facts.iter().filter_map(|facts| {
             let serial = facts.applied.as_ref().map(|file| file.serial);
-            Some((serial, schedule::policy_of(facts.backup_schedule.as_ref()?)))
+            Some((serial, facts.backup_schedule.as_ref()?.policy.clone()))
         });
         let timers: Vec<_> = timers.collect();
         let count = |policy| timers.iter().filter(|(_, other)| other == policy).count();

@@ -249,15 +249,8 @@ fn files_and_unit(world: &World, node: MachineIndex, etcd: &Etcd) -> Facts {
         replaced: machine.applied.map_or(Vec::new(), |note| world.file_versions[note].1.clone()),
         backup_timer: machine.keep.and_then(|_| TimerState::parse("0 ok")),
         backup_schedule: machine.keep.map(|keep| {
-            let BackupPolicy { schedule, dir, .. } = BackupPolicy::default();
-            InstalledSchedule {
-                schedule,
-                keep,
-                keeps_week: false,
-                dir,
-                after: None,
-                prunable: keep,
-            }
+            let policy = BackupPolicy { keep, keeps_week: false, ..BackupPolicy::default() };
+            InstalledSchedule { policy, prunable: keep }
         }),
         restored: machine.restored.map(|index| world.restores.records[index].clone()),
         ..Facts::default()

@@ -21,7 +21,6 @@ use crate::{
             NodeContext,
             files::{DURABLE, write_atomically, write_text},
         },
-        survey::records::InstalledSchedule,
     },
 };
 
@@ -159,7 +158,7 @@ pub(crate) fn install(node: &NodeContext<'_>, policy: &BackupPolicy, how: Delive
 
 /// Whether the node's timer has the policy's keys, whichever version of quorate has installed it.
 fn has_policy(node: &NodeContext<'_>, policy: &BackupPolicy) -> bool {
-    let installed = node.facts.backup_schedule.as_ref().map(policy_of);
+    let installed = node.facts.backup_schedule.as_ref().map(|timer| timer.policy.clone());
     installed.is_some_and(|old| BackupPolicy { keeps_week: policy.keeps_week, ..old } == *policy)
 }
 
@@ -201,12 +200,6 @@ fn script(node: &NodeContext<'_>, policy: &BackupPolicy) -> String {
         shell::for_timer(node),
         [RETENTION, include_str!("scheduled.sh")].concat(),
     )
-}
-
-/// The policy from which a node has got its timer.
-pub fn policy_of(installed: &InstalledSchedule) -> BackupPolicy {
-    let InstalledSchedule { schedule, keep, keeps_week, dir, after, .. } = installed.clone();
-    BackupPolicy { schedule, keep, keeps_week, dir, after }
 }
 
 /// Removes the timer. The backups stay.
