@@ -176,7 +176,7 @@ fn fingerprint(difference: &Difference, side: Side) -> u32 {
 const AFTER: &str = "backup after";
 
 /// What a [`Difference`] has instead of the command in `after`: its [`fingerprint`].
-pub(super) fn after_checksum(command: &AfterCommand) -> String {
+pub(crate) fn after_checksum(command: &AfterCommand) -> String {
     let argument = if command.names_backup() { "" } else { COPY_ARGUMENT };
     format!("{:08x}", short_hash(&format!("{AFTER}={}{argument}", command.reveal())))
 }

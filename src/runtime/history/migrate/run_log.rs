@@ -59,9 +59,16 @@ impl Migration {
             self.run = (old.event["format"] == 1).then(|| OldRun::new(&old));
         }
 
-        // A detail that cannot be read leaves its event intact.
         let run = self.run.as_mut()?;
-        run.convert(old).or_else(|| run.convert(OldRecord { detail: Value::Null, ..parse()? }))
+        let mut convert = |mut old: OldRecord| {
+            if AfterCommands::may_be_in(line) {
+                run.after_commands.hide(&mut old.detail);
+                run.after_commands.hide(&mut old.event);
+            }
+            run.convert(old)
+        };
+        // A detail that cannot be read leaves its event intact.
+        convert(old).or_else(|| convert(OldRecord { detail: Value::Null, ..parse()? }))
     }
 
     /// Saves parsing most lines twice. `None` unless the line has quorate's exact layout.
@@ -95,10 +102,7 @@ impl OldRun {
     }
 
     fn convert(&mut self, old: OldRecord) -> Option<Vec<Record>> {
-        let OldRecord { ms, mut event, mut detail } = old;
-        self.after_commands.hide(&mut detail);
-        self.after_commands.hide(&mut event);
-
+        let OldRecord { ms, event, mut detail } = old;
         let mut events = Vec::new();
         if let Some(run) = &mut self.undetailed
             && detail.is_null()

@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use crate::cluster::url_login::HIDDEN;
+use crate::{
+    cluster::{backup::AfterCommand, url_login::HIDDEN},
+    logic::reconcile::after_checksum,
+};
 
 /// Precedes the command in the timer's script.
 const SCRIPT_VARIABLE: &str = "_scheduled.db\nafter=";
@@ -18,14 +21,19 @@ const NEXT_VARIABLES: [&str; 2] = ["\nledger=", "\ndata="];
 pub(super) struct AfterCommands(BTreeSet<String>);
 
 impl AfterCommands {
+    /// Whether a line needs [`Self::hide`], which visits every text in it.
+    pub(super) fn may_be_in(line: &[u8]) -> bool {
+        memchr::memmem::find(line, b"after").is_some()
+    }
+
     /// Hides the commands in an event or its detail. The detail has to come first, because it has
-    /// the differences.
+    /// the differences. Those get checksums, as in today's logs.
     pub(super) fn hide(&mut self, value: &mut Value) {
         if value["subject"]["key"] == "after" && value["subject"]["kind"] == "backup_setting" {
             for side in ["old", "new"] {
                 if let Some(command) = value[side].as_str() {
                     self.0.insert(command.to_owned());
-                    value[side] = json!(HIDDEN);
+                    value[side] = json!(AfterCommand::new(command).as_ref().map(after_checksum));
                 }
             }
         }
