@@ -89,9 +89,11 @@ impl DrillRecord {
         }
 
         let total = self.state.total;
+        // The check at the end also counts the smaller side's writes.
+        let side = if self.state.split.is_some() { " on the larger side" } else { "" };
         let _ = writeln!(
             out,
-            "During the drill, {} writes and {} reads succeeded. Wrong answers: {}.",
+            "During the drill, {} writes and {} reads succeeded{side}. Wrong answers: {}.",
             total.written, total.read, total.wrong
         );
         if total.plain > 0 {
