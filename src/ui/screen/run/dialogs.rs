@@ -52,4 +52,5 @@ fn start_run(cx: &Context) -> DialogView {
         format!("q stops safely at any time. `{command}` continues."),
     ];
     DialogView::new("Change these machines now?", paragraphs, Input::confirm("Change them"))
+        .with_status_line("This plan has not begun. Choose, or type y or n, and then press Enter.")
 }
