@@ -37,7 +37,6 @@ mod unfinished;
 use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
 
 pub(crate) use self::differences::merge as merge_difference;
-pub(crate) use self::file_version::after_checksum;
 pub(crate) use self::restart_member::{NO_TICK_ADVANCE, PRE_VOTE};
 use self::start_over::EarlierAttempt;
 pub use self::{

@@ -1,6 +1,7 @@
 //! The lines of a run log and of `--json`: one JSON object for each event, with its time. Pure.
 
 pub mod change;
+pub(crate) mod checksum;
 pub mod drill;
 mod event;
 pub mod exercise;

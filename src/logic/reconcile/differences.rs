@@ -4,14 +4,16 @@ use std::collections::BTreeMap;
 
 use itertools::Itertools;
 
-use super::file_version::after_checksum;
 use crate::{
     cluster::{
         Address, Cluster, EtcdVersion, Member, MemberName, backup::BackupPolicy, file::flag_name,
     },
     logic::{
         plan::Action,
-        record::change::{Cost, Difference, Subject},
+        record::{
+            change::{Cost, Difference, Subject},
+            checksum::after_checksum,
+        },
         script::{Step, TaskId, task_name},
         steps::{
             ExistingCluster, NodeInputs, Role, SurveyedNode,

@@ -13,14 +13,15 @@ use std::{
 use super::Inputs;
 use crate::{
     cluster::{
-        Cluster, Digest, Member, MemberName,
-        backup::{AfterCommand, BackupPolicy},
-        firewall::FirewallPolicy,
+        Cluster, Digest, Member, MemberName, backup::BackupPolicy, firewall::FirewallPolicy,
     },
     logic::{
-        record::change::{Difference, Subject},
+        record::{
+            change::{Difference, Subject},
+            checksum::{AFTER, short_hash},
+        },
         steps::{NodeFiles, SurveyedNode},
-        survey::records::{COPY_ARGUMENT, FileVersion, ReplacedValue},
+        survey::records::{FileVersion, ReplacedValue},
     },
 };
 
@@ -170,20 +171,6 @@ fn fingerprint(difference: &Difference, side: Side) -> u32 {
         Some(value) => short_hash(&format!("{name}={value}")),
         None => short_hash(&name),
     }
-}
-
-/// The name under which the command in `after` is hashed.
-const AFTER: &str = "backup after";
-
-/// What a [`Difference`] has instead of the command in `after`: its [`fingerprint`].
-pub(crate) fn after_checksum(command: &AfterCommand) -> String {
-    let argument = if command.names_backup() { "" } else { COPY_ARGUMENT };
-    format!("{:08x}", short_hash(&format!("{AFTER}={}{argument}", command.reveal())))
-}
-
-fn short_hash(text: &str) -> u32 {
-    let [a, b, c, d, ..] = openssl::sha::sha256(text.as_bytes());
-    u32::from_be_bytes([a, b, c, d])
 }
 
 /// What the nodes have recorded about the runs that changed them.

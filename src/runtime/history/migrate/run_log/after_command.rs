@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::{
     cluster::{backup::AfterCommand, url_login::HIDDEN},
-    logic::reconcile::after_checksum,
+    logic::record::checksum::after_checksum,
 };
 
 /// Precedes the command in the timer's script.

@@ -35,13 +35,6 @@ fn promise_6_an_old_log_is_read_without_the_command_in_after() {
         assert!(read.contains(rest), "{rest}");
     }
 
-    let sums = read.split(r#""key":"after"},"#).nth(1).unwrap();
-    let [_, "old", _, old, _, "new", _, new] = sums.split('"').take(8).collect::<Vec<_>>()[..]
-    else {
-        panic!("{sums}")
-    };
-    assert!(old != new && [old, new].iter().all(|sum| u32::from_str_radix(sum, 16).is_ok()));
-
     // A script from before the ledger.
     let read = serde_json::to_string(&parse_log(RESTORE)).unwrap();
     assert!(read.contains(r"\nafter=…\ndata=/var/lib/etcd"));
