@@ -1,4 +1,4 @@
-//! Short hashes that stand for values in run logs and in the nodes' records. Both are stored formats.
+//! Hashes values for the run logs and the nodes' records. The hashes are stored, so they must not change.
 
 use crate::{cluster::backup::AfterCommand, logic::survey::records::COPY_ARGUMENT};
 
