@@ -134,7 +134,7 @@ pub(crate) fn temp_path(path: &str) -> String {
 
 /// Returns the commands that keep a dated copy of `path`, if the survey found that file. They need
 /// the shell functions of [`DURABLE`].
-pub(crate) fn back_up_existing(path: &str, facts: &Facts) -> String {
+fn back_up_existing(path: &str, facts: &Facts) -> String {
     if facts.has_file(path) {
         format!("{}flush {path}.[0-9]*\n", move_aside::back_up_numbered(path))
     } else {

@@ -19,8 +19,8 @@ use crate::{
             NodeContext,
             configure::layout::{PROFILE, profile_is_managed},
             files::{
-                DURABLE, ExpectedFile, back_up_existing, put_in_place_together, temp_path,
-                write_temp_file, write_text,
+                ExpectedFile, prepare_replacing, put_in_place_together, temp_path, write_temp_file,
+                write_text,
             },
             install::tarball,
             private_keys,
@@ -110,11 +110,9 @@ pub fn task(node: &NodeContext<'_>) -> Task {
         .include(include_str!("etcdctl_profile/probe.sh"));
 
     let new_profile = temp_path(PROFILE);
+    let write_profile = write_temp_file(PROFILE, |temp| write_text(&profile, temp, "0644"));
     let change = private_keys::begin_record()
-        .line("set -e")
-        .include(write_temp_file(PROFILE, |temp| write_text(&profile, temp, "0644")))
-        .include(DURABLE)
-        .include(back_up_existing(PROFILE, node.facts))
+        .include(prepare_replacing(&[PROFILE], node.facts, write_profile))
         .include(can_replace_wrapper())
         .line(format!("can_replace_wrapper || {{ put_in_place {new_profile} {PROFILE}; exit; }}"))
         .include(write_temp_file(WRAPPER, |temp| write_text(&wrapper, temp, "0755")))
