@@ -471,6 +471,34 @@ fn the_first_member_is_judged_only_after_it_had_time_for_an_election() {
     assert_shows(&model, "without the others? ✓ No, as you predicted.", true);
 }
 
+#[test]
+fn the_reason_for_a_verdict_leaves_the_shell_its_half() {
+    const END_OF_REASON: &str = "half of all members.";
+    let mut model = asked();
+    predict(&mut model, '2');
+    (2..=3).for_each(|number| finish(&mut model, number, 3));
+    (1..=3).for_each(|number| check(&mut model, number, Step::Start, 2));
+    (1..=3).for_each(|number| see_member(&mut model, number, true));
+    assert_shows(&model, END_OF_REASON, true);
+
+    // This moves the task's command to a row of its own.
+    let differences =
+        ["etcd is disabled", "[command] sudo systemctl enable etcd"].map(str::to_owned).to_vec();
+    let task = TaskId::new(Step::Start, "enabled");
+    receive(&mut model, Event::Probed { node: member(1), task, passed: false, differences });
+    for text in ["sudo systemctl enable etcd", "up: a quorum", "Next: ", "is not graded."] {
+        assert_shows(&model, text, true);
+    }
+    assert_shows(&model, END_OF_REASON, false);
+    let screen = ui_text(&model);
+    let shell = screen.lines().skip_while(|row| !row.contains("╭ student@"));
+    assert_eq!(shell.take_while(|row| !row.contains("F2 menu")).count(), 12, "{screen}");
+
+    send(&mut model, Msg::Resized(120, 40));
+    let screen = draw(&model, 120, 40).backend().to_string();
+    assert!(screen.contains("than half of all"), "{screen}");
+}
+
 /// Lets all five members finish Start.
 fn reach_verify(model: &mut Model) {
     for number in 1..=5 {

@@ -38,7 +38,8 @@ pub(crate) fn rows(
     if shown.observed.is_none() {
         return question_rows(shown, theme, width);
     }
-    result_lines(cx, shown, theme, width).into_iter().map(|line| (line, Vec::new())).collect()
+    let lines = result_lines(cx, shown, theme, width, usize::MAX);
+    lines.into_iter().map(|line| (line, Vec::new())).collect()
 }
 
 pub(crate) fn write(cx: &Context, rows: Vec<Row>, mut writer: RowWriter<'_>) {
@@ -82,12 +83,14 @@ fn question_rows(prediction: &Prediction, theme: &Theme, width: usize) -> Vec<Ro
     vec![(question, Vec::new()), (answers, widths)]
 }
 
-/// The question with its verdict, and below them the evidence and the reason.
+/// The question with its verdict, and below them as much of the evidence and the reason as fits into
+/// `height`.
 pub(crate) fn result_lines(
     cx: &Context,
     prediction: &Prediction,
     theme: &Theme,
     width: usize,
+    height: usize,
 ) -> Vec<Line<'static>> {
     let (Some(predicted), Some(observed)) = (&prediction.predicted, &prediction.observed) else {
         return Vec::new();
@@ -116,10 +119,11 @@ pub(crate) fn result_lines(
     let is_explained = prediction
         .is_right()
         .is_some_and(|is_right| is_right || prediction.question.is_about_split());
-    if !shows_evidence || !is_explained {
+    let rows_left = height.saturating_sub(lines.len()).min(MAX_EXPLANATION_ROWS);
+    if rows_left > 0 && (!shows_evidence || !is_explained) {
         let reason = predictions::reason(cx, prediction).unwrap_or_default();
         let mut rows = text::wrap(&format!("{}. {reason}", observed.evidence), width, "", "");
-        text::truncate_lines(&mut rows, MAX_EXPLANATION_ROWS, width);
+        text::truncate_lines(&mut rows, rows_left, width);
         lines.extend(rows.into_iter().map(Line::from));
     }
     lines

@@ -72,8 +72,8 @@ impl ByHand {
     }
 }
 
-/// The verdict on the last prediction or else the next question, and then the step's lesson. The
-/// question and the lesson are shortened to fit into `height`.
+/// The verdict on the last prediction or else the next question, and then the step's lesson. They
+/// are shortened to fit into `height`.
 pub(super) fn paragraphs(
     page: &ByHand,
     cx: &Context,
@@ -88,7 +88,9 @@ pub(super) fn paragraphs(
     }
 
     if let Some(result) = page.unread_result(cx) {
-        paragraphs.push(predictions::view::result_lines(cx, result, theme, width));
+        // Beside the shell, a long verdict takes its rows from the picture.
+        let height = if page.lesson_covers_shell(cx, lab) { height } else { usize::MAX };
+        paragraphs.push(predictions::view::result_lines(cx, result, theme, width, height));
     } else if let Some(question) = page.open_question(cx) {
         let is_required = predictions::is_required(cx, lab, question.step);
         let keys = match (page.done(cx, lab), is_required) {
