@@ -105,7 +105,7 @@ fn install(student: &mut Session) {
     student.run_command(&lab_commands(Step::Install));
     student.wait_for_prose("apt needs root");
     student.run_command("sudo apt-get install etcd");
-    student.wait_for_prose("Fetch the lists first");
+    student.wait_for_prose("Update the package lists first");
     student.run_command("sudo apt-get update");
     student.run_command("sudo apt-get install etcd");
     student.wait_for_prose("split it into etcd-server and etcd-client");
