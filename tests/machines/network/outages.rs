@@ -12,7 +12,7 @@ use crate::{
     support::{
         firewall::Firewall,
         fixture::{bare, cluster},
-        lab::{Lab, wait_within},
+        lab::Lab,
         pool::Test,
         run::arguments,
         scenario::{N1, N2, N3, Scenario},
@@ -116,7 +116,7 @@ fn open_page(cluster: &Scenario<'_>, route: &mut Route<'_>) -> Session {
 fn watch_page<'a>(cluster: &Scenario<'a>, mut route: Route<'a>, node: &'a str, moment: Duration) {
     let mut page = open_page(cluster, &mut route);
     watch(&mut page, moment, |_| true);
-    let connections = route.connections();
+    let before = route.connections();
 
     let outage = route.cut(Some(node));
     page.wait_for(" DEGRADED ");
@@ -142,10 +142,15 @@ fn watch_page<'a>(cluster: &Scenario<'a>, mut route: Route<'a>, node: &'a str, m
     assert_eq!(healthy_members(cluster.lab(), node), 3);
     // A tunnel that was given up can still connect, and then lasts for sshd's `LoginGraceTime`.
     let minutes = if route.has_jump_host { 3 } else { 1 };
-    wait_within(Duration::from_mins(minutes), "as many connections as before", || {
+    let deadline = Instant::now() + Duration::from_mins(minutes);
+    loop {
         page.read(Duration::from_secs(1));
-        route.connections() == connections
-    });
+        let now = route.connections();
+        if now.lines().count() == before.lines().count() {
+            break;
+        }
+        assert!(Instant::now() < deadline, "the connections were\n{before}and are\n{now}");
+    }
 }
 
 fn edit_from_page<'a>(

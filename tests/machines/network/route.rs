@@ -96,14 +96,14 @@ impl<'a> Route<'a> {
         self.lab.nodes().into_iter().map(|node| Firewall::cut(self.lab, node, &here)).collect()
     }
 
-    /// The SSH connections from this computer, and from the jump host, to the lab's machines.
-    pub(super) fn connections(&self) -> usize {
+    /// One line for each SSH connection from this computer, or from the jump host, to the lab's machines.
+    pub(super) fn connections(&self) -> String {
         let filter = format!("dport = :22 and dst {}/24", self.lab.subnet());
         let jump_host = self.has_jump_host.then(|| self.lab.enter_network_of(JUMP_HOST));
-        let count = |mut command: Command| {
+        let list = |mut command: Command| {
             let output = command.args(["ss", "-Htn", "state", "established", &filter]).output();
-            String::from_utf8_lossy(&output.expect("ss starts").stdout).lines().count()
+            String::from_utf8_lossy(&output.expect("ss starts").stdout).into_owned()
         };
-        jump_host.into_iter().chain([Command::new("env")]).map(count).sum()
+        jump_host.into_iter().chain([Command::new("env")]).map(list).collect()
     }
 }
