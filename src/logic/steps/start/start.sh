@@ -1,8 +1,9 @@
 # await_wal: returns once etcd has created its WAL or has ended, or after ten seconds. bash can pause
-# without a program, by reading from a pipe that stays empty.
+# without a program, by reading from a coprocess that prints nothing. It ends when bash does.
 await_wal() {
   # shellcheck disable=SC2016 # bash expands them
-  bash -c 'for _ in {1..1000}; do [ ! -d "$1" ] && [ -e "/proc/$0/exe" ] || break; read -rt 0.01; done <> <(:)' \
+  bash -c 'coproc read -r _
+    for _ in {1..1000}; do [ ! -d "$1" ] && [ -e "/proc/$0/exe" ] || break; read -rt 0.01 -u "$COPROC"; done' \
     "$MainPID" "$data/member/wal"
 }
 
