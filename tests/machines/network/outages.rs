@@ -12,7 +12,7 @@ use crate::{
     support::{
         firewall::Firewall,
         fixture::{bare, cluster},
-        lab::Lab,
+        lab::{Lab, retry_within},
         pool::Test,
         run::arguments,
         scenario::{N1, N2, N3, Scenario},
@@ -142,15 +142,12 @@ fn watch_page<'a>(cluster: &Scenario<'a>, mut route: Route<'a>, node: &'a str, m
     assert_eq!(healthy_members(cluster.lab(), node), 3);
     // A tunnel that was given up can still connect, and then lasts for sshd's `LoginGraceTime`.
     let minutes = if route.has_jump_host { 3 } else { 1 };
-    let deadline = Instant::now() + Duration::from_mins(minutes);
-    loop {
+    retry_within(Duration::from_mins(minutes), || {
         page.read(Duration::from_secs(1));
         let now = route.connections();
-        if now.lines().count() == before.lines().count() {
-            break;
-        }
-        assert!(Instant::now() < deadline, "the connections were\n{before}and are\n{now}");
-    }
+        let is_as_before = now.lines().count() == before.lines().count();
+        is_as_before.ok_or_else(|| format!("as many connections as\n{before}There are\n{now}"))
+    });
 }
 
 fn edit_from_page<'a>(

@@ -2,6 +2,7 @@
 
 use std::{
     collections::BTreeMap,
+    fmt::Display,
     fs,
     io::Write,
     net::{IpAddr, TcpStream},
@@ -323,9 +324,17 @@ pub(crate) fn wait_until(what: &str, condition: impl FnMut() -> bool) {
 }
 
 pub(crate) fn wait_within(limit: Duration, what: &str, mut condition: impl FnMut() -> bool) {
+    retry_within(limit, || condition().ok_or(what));
+}
+
+/// Repeats `attempt` until it succeeds, and panics with its last error once `limit` has passed.
+pub(crate) fn retry_within<E: Display>(
+    limit: Duration,
+    mut attempt: impl FnMut() -> Result<(), E>,
+) {
     let deadline = Instant::now() + limit;
-    while !condition() {
-        assert!(Instant::now() < deadline, "{what}: not within {limit:?}");
+    while let Err(error) = attempt() {
+        assert!(Instant::now() < deadline, "not within {limit:?}: {error}");
         thread::sleep(Duration::from_millis(100));
     }
 }
