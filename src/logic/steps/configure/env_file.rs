@@ -497,7 +497,9 @@ mod tests {
             let path = |name: &str| self.dir.path().join(name).display().to_string();
             let script = script
                 .replace(ENV_FILE, &path("etcd"))
-                .replace("/etc/default/.etcd", &path(".etcd"));
+                .replace("/etc/default/.etcd", &path(".etcd"))
+                // Only root can give a file to that group.
+                .replace("install -g root", "install");
             let out = node_shell().args(["-c", &script]).output().unwrap();
             assert!(out.stderr.is_empty(), "{out:?}\n{script}");
             (out.status.code().unwrap(), String::from_utf8(out.stdout).unwrap())
