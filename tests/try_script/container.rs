@@ -3,6 +3,12 @@
 use crate::computer::{BUILD_STARTED, CARGO, Computer, StandIn, engine};
 
 #[test]
+fn the_image_has_the_rust_that_the_build_needs() {
+    let base = format!("\nFROM docker.io/library/rust:{}-", env!("CARGO_PKG_RUST_VERSION"));
+    assert!(include_str!("../../.devcontainer/Dockerfile").contains(&base), "it needs{base}…");
+}
+
+#[test]
 fn a_refusal_names_a_way_for_that_computer_and_never_apt() {
     let rootless = engine("    rootless: true");
     let cases: [(&str, &[StandIn<'_>], &str); 6] = [

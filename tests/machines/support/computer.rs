@@ -16,6 +16,7 @@ use super::{
     run::RunOutput,
     user::output_of,
 };
+use crate::shared::commands::text;
 
 /// What any installation has.
 const BASIC: &str = "sudo,procps,ca-certificates,git";
@@ -72,7 +73,7 @@ impl Computer {
         let dir = tempfile::tempdir_in(slot).expect("a folder");
         let with = |packages: &str| image::debian_13(&format!("{BASIC},{packages}"));
         let prepared = || with(&format!("{PRACTICE},{PODMAN}"));
-        // The engine's copy of Debian 13 takes the place of the public image, which tests do not download.
+        // The engine's copy of Debian 13 and of Rust takes the place of the public image, which tests do not download.
         let base = if kind.build == Build::Source { image::debian_13(BASIC) } else { prepared() };
         let system = match (kind.system, kind.engine) {
             (System::Booted, _) | (_, Some("docker")) => with(&format!("{PRACTICE},{LAPTOP}")),
@@ -104,7 +105,7 @@ impl Computer {
         if let Some(engine) = kind.engine {
             let import =
                 "import --change 'ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin' /srv/base.tar";
-            let script = format!("{engine} {import} docker.io/library/debian:trixie-slim");
+            let script = format!("{engine} {import} {}", base_image());
             computer.as_root(&format!("{script} && rm /srv/base.tar")).assert_exit(0);
         }
         computer
@@ -156,6 +157,12 @@ fn script(text: &str, dir: &Path) -> Command {
     let mut sh = Command::new("sh");
     sh.args(["-c", text, "sh"]).current_dir(dir);
     sh
+}
+
+/// The public image that the container of `scripts/try` is based on.
+fn base_image() -> String {
+    let dockerfile = text(".devcontainer/Dockerfile");
+    dockerfile.lines().find_map(|line| line.strip_prefix("FROM ")).expect("an image").to_owned()
 }
 
 /// The folder of the toolchain that has built these tests.

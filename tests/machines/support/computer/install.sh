@@ -1,7 +1,7 @@
 #!/bin/sh
 # Makes the folder `root`: a copy of $SYSTEM, with a student who has a clone of $SOURCE, and sudo if $SUDO is set.
 # $TOOLCHAIN is installed for a real build; otherwise, stand-ins provide $PROGRAM and the machines' $IMAGE.
-# With an $ENGINE, the computer has neither apt nor Rust, and /srv/base.tar is an image of $BASE.
+# With an $ENGINE, the computer has neither apt nor Rust, and /srv/base.tar is an image of $BASE with Rust.
 set -eu
 clone=root/home/student/quorate
 
@@ -60,6 +60,7 @@ default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
 pull_policy = "never"
 END
 cp -a "$BASE" base
-if [ -n "${TOOLCHAIN:-}" ]; then trust_local_certificates base; else install_rust base; fi
+install_rust base
+[ -z "${TOOLCHAIN:-}" ] || trust_local_certificates base
 tar -C base --exclude='./usr/share/doc' --exclude='./usr/share/locale' --exclude='./usr/bin/podman*' -cf root/srv/base.tar .
 rm -r base
