@@ -11,8 +11,8 @@ use tempfile::TempDir;
 
 pub(crate) const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 /// All that the scripts may expect of macOS, besides the stand-ins that each computer has.
-const PROGRAMS: &str = "chmod cp date dirname grep head id mkdir mktemp mv rm rmdir sed sh sleep \
-    stty tail tr";
+const PROGRAMS: &str = "chmod cksum cp date dirname grep head id mkdir mktemp mv rm rmdir sed sh \
+    sleep stty tail tr";
 /// Makes the clone. The default folder of practice machines moves to `machines` in the home folder,
 /// so that the real one counts for nothing.
 const CLONE: &str = r#"mkdir 'my clone' && cd 'my clone'
@@ -31,8 +31,8 @@ pub(crate) fn engine(info: &str) -> String {
         case $1 in
           info) echo '{info}' ;;
           container | image) exit 1 ;;
-          images) [ ! -e ~/built ] || echo 0123456789ab ;;
-          build) : >~/built ;;
+          images) wanted=${{4:-$3}}; ! grep -qs -e "${{wanted#label=}}" ~/built || echo 0123456789ab ;;
+          build) echo "$*" >~/built ;;
         esac"#
     )
 }

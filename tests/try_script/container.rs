@@ -50,6 +50,21 @@ fn the_image_of_a_sleeping_engine_is_built_once_and_is_removed() {
     assert!(calls.contains("\nrmi quorate-"), "{calls}");
 }
 
+#[test]
+fn after_an_update_only_scripts_try_replaces_the_image_and_the_volumes_stay() {
+    for file in [".devcontainer/Dockerfile", "scripts/packages"] {
+        let computer = Computer::new("Darwin", &[("docker", &engine("Server:"))]);
+        let builds = || computer.calls().matches("\nbuild ").count();
+        let update = format!("scripts/try && echo >>{file} && target/debug/quorate status");
+        assert_eq!((computer.run(&update).0, builds()), (0, 1), "{file}");
+        assert_eq!((computer.run("scripts/try && scripts/try").0, builds()), (0, 2), "{file}");
+
+        let calls = computer.calls();
+        assert_eq!(calls.matches("\nrmi 0123456789ab\n").count(), 1, "{calls}");
+        assert!(!calls.contains("volume rm"), "{calls}");
+    }
+}
+
 /// Podman on macOS, whose machine has its options in `~/machine`. Only a stopped machine can be
 /// changed. The container runs on this computer, and has enough memory only with the right option.
 const PODMAN: &str = r#"case "$1 $2" in

@@ -14,7 +14,7 @@ const QUORATE: &str = r#"echo quorate "$@" | sed "s|$HOME|~|" >>~/calls"#;
 /// `tests` runs at the end of `scripts/test`.
 fn contributor(tests: &str) -> Computer {
     let computer = Computer::debian(&[("cargo", "echo cargo 1.999.0"), ("go", ""), ("rustc", "")]);
-    computer.provide("chrt cksum diff find ls tee wc");
+    computer.provide("chrt diff find ls tee wc");
     computer.write_script("my clone/scripts/try", TRY);
     computer
         .write_script("my clone/scripts/test", &format!("echo scripts/test $* >>~/calls\n{tests}"));

@@ -197,6 +197,11 @@ fn the_container_keeps_the_work(computer: &mut Computer) {
     assert_graceful(computer, |computer| {
         computer.as_root(&format!("{engine} stop quorate-1234")).assert_exit(0);
     });
+    assert_graceful(computer, |computer| {
+        computer.sh("echo 'RUN touch /tmp/updated' >>.devcontainer/Dockerfile").assert_exit(0);
+        assert_table(&computer.sh(TRY));
+        computer.as_root(&format!("{engine} exec quorate-1234 ls /tmp/updated")).assert_exit(0);
+    });
     let report = "quorate report last -o report.md && test -O report.md && cat report.md";
     computer.sh(report).assert_exit(0).assert_prints("icc-etcd-2");
     let elsewhere = computer.sh("cd / && quorate status practice");
@@ -204,7 +209,8 @@ fn the_container_keeps_the_work(computer: &mut Computer) {
     // This computer has no Rust. `tests/try_script/install.rs` has one that can build.
     computer.sh("scripts/install ~/bin").assert_exit(0).assert_prints("for practice only");
     computer.sh("~/bin/quorate status practice").assert_exit(0);
-    assert!(!computer.sh(TRY).assert_exit(0).stderr.contains("PRIVILEGED"), "it is said once");
+    let again = computer.sh(TRY).assert_exit(0).output();
+    assert!(!again.contains("PRIVILEGED") && !again.contains("container's image"), "{again}");
 }
 
 fn the_firewalls_advice_is_followed(computer: &Computer) {
