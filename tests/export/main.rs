@@ -423,6 +423,14 @@ fn a_repair_has_its_members_step_in_the_transcript_and_the_report() {
 }
 
 #[test]
+fn a_transcript_gives_a_time_only_for_the_steps_that_quorate_has_done() {
+    let (_dir, transcript) = exported("tests/fixtures/screens/by-hand.ndjson", "a.md", &[]);
+    let text = read(&transcript);
+    let rows = ["| done, by hand |", "| done, by hand |  |", "| done | 75 ms |"];
+    assert_eq!(rows.map(|row| text.matches(row).count()), [4, 4, 1], "{text}");
+}
+
+#[test]
 fn the_duration_of_a_run_ends_with_its_verdict() {
     let (_dir, transcript) = exported("tests/fixtures/screens/drill.ndjson", "a.md", &[]);
     let text = read(&transcript);

@@ -390,13 +390,17 @@ impl ChapterBuilder {
         }
     }
 
+    /// Marks the step's listed chapter, and its repeats so far.
     fn credit_user(&mut self, step: Step) {
-        let chapter = self.all.iter_mut().rfind(|chapter| chapter.key == step.id());
-        if let Some(caption) = chapter.and_then(|chapter| chapter.caption.as_mut())
-            && self.highlights.change_caption().is_none()
-            && !caption.starts_with(BY_HAND)
-        {
-            caption.insert_str(0, BY_HAND);
+        if self.highlights.change_caption().is_some() {
+            return;
+        }
+        let of_step = self.all.iter_mut().rev().filter(|chapter| chapter.key == step.id());
+        let chapters = of_step.take_while_inclusive(|chapter| chapter.is_repeat);
+        for caption in chapters.filter_map(|chapter| chapter.caption.as_mut()) {
+            if !caption.starts_with(BY_HAND) {
+                caption.insert_str(0, BY_HAND);
+            }
         }
     }
 
@@ -549,6 +553,24 @@ mod tests {
         };
         assert_eq!(keys(true), "certificates install certificates-again install-again");
         assert_eq!(keys(false), "certificates install");
+    }
+
+    #[test]
+    fn a_step_that_is_finished_by_hand_after_a_return_says_so_in_its_listed_chapter() {
+        let node: MemberName = "n1".parse().unwrap();
+        let mut chapters = ChapterBuilder::default();
+        // This one belongs to an earlier setup.
+        chapters.push(0, "Start", "start");
+        for step in [Step::Start, Step::Install, Step::Start] {
+            chapters.show_step(0, step);
+        }
+        let (step, outcome) = (Step::Start, StepOutcome::Done);
+        let ended = Event::StepEnded { node, step, outcome, took_ms: 0, by: By::User };
+        chapters.apply(0, &Record::new(0, ended));
+
+        let is_by_hand = |chapter: Chapter| chapter.caption.unwrap().starts_with(BY_HAND);
+        let credits: Vec<_> = chapters.all.into_iter().map(is_by_hand).collect();
+        assert_eq!(credits, [false, true, false, true]);
     }
 
     #[test]

@@ -217,8 +217,10 @@ fn render_step_results(run: &RunRecord<'_>, step: Step) -> String {
             outcome => step_outcome_label(step, *outcome),
         });
 
-        let by = if node.by_hand.contains(&step) { ", by hand" } else { "" };
-        let took = ended.map_or_default(|(.., ms)| precise_duration(*ms));
+        let is_by_hand = node.by_hand.contains(&step);
+        let by = if is_by_hand { ", by hand" } else { "" };
+        // A step's time counts only quorate's own work.
+        let took = ended.filter(|_| !is_by_hand).map_or_default(|(.., ms)| precise_duration(*ms));
         out.push_str(&row([
             node.plan.name.as_str(),
             &elapsed(*node_started_ms),
